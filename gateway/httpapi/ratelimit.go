@@ -61,7 +61,24 @@ func (s *Server) takeTenant(x *Exchange) *Problem {
 	if x.RateLimit != nil || x.Caller.Key() == "" && (m == nil || s.wasRefused(x)) {
 		return nil
 	}
-	wait := s.requests.TakeTenant(x.Caller.Tenant, x.Essential || m != nil && m.IsEssential(), s.now())
+	return s.takeQuota(x.Caller.Tenant, x.Essential || m != nil && m.IsEssential())
+}
+
+// TakeRequest counts the request toward the rate limit of bucket, and toward its tenant's quota and usage. A route that sets
+// RateLimit calls it once it knows that the caller's token has not been revoked.
+func (x *Exchange) TakeRequest(bucket ratelimit.User) *Problem {
+	p := x.Policy()
+	if p == nil {
+		return ProblemOf(auth.ErrTokenTenantUnknown)
+	}
+	if wait := x.server.requests.Take(bucket, p, x.server.now()); wait > 0 {
+		return TooManyRequests(wait)
+	}
+	return x.server.takeQuota(bucket.Tenant, x.Essential)
+}
+
+func (s *Server) takeQuota(tenant entity.Tenant, essential bool) *Problem {
+	wait := s.requests.TakeTenant(tenant, essential, s.now())
 	if wait == 0 {
 		return nil
 	}

@@ -44,6 +44,9 @@ const essentialBit = 1 << 58
 // fast as its other one. By default, that is 10 chunks per second for 1,000 streams.
 const streamBit, streamFactor = 1 << 57, 100
 
+// agentsBit selects the one bucket for everything that a user's agents do.
+const agentsBit = 1 << 56
+
 // ForMethod returns the key that calls to m are charged to. m may be nil. Commands have a separate bucket,
 // so that reads triggered by other users' activity cannot prevent the user from sending, leaving or
 // blocking. Searches also have a separate bucket, so that they cannot starve other reads. So do essential
@@ -52,7 +55,7 @@ func (u User) ForMethod(m *entity.Method) User {
 	switch {
 	case m != nil && m.Streams && u.Number&keyBit != 0:
 		u.Number |= streamBit
-	case m == nil || u.Number&keyBit != 0:
+	case m == nil || u.Number&(keyBit|agentsBit) != 0:
 	case usesEssentialBucket(m):
 		u.Number |= essentialBit
 	case !m.ReadOnly():
@@ -106,8 +109,11 @@ func (r *Requests) TakeForLink(maker entity.Caller, file string, p *policy.Polic
 // CalendarsOf returns the key shared by all requests for the user's calendar feeds.
 func CalendarsOf(c entity.Caller) User { return asDevice(c, "calendar programs") }
 
-// AgentOf returns the key for the requests of one of the user's agents, which therefore cannot lock out the user or
-// another agent.
+// AgentsOf returns the key shared by the user's connected agents, which therefore can neither lock out the user nor multiply
+// the user's rate. Reads, searches and commands are not counted separately.
+func AgentsOf(c entity.Caller) User { return User{c.Tenant, agentsBit | c.Number} }
+
+// AgentOf returns the key for checking one agent's tokens, so that a disconnected agent cannot lock out the others.
 func AgentOf(c entity.Caller, agentID string) User { return asDevice(c, "mcp "+agentID) }
 
 // LiveFixesOf returns the key shared by all positions that are posted with the tokens of the user's live locations.

@@ -92,7 +92,7 @@ func (d dialect) encode(model string, req Request) ([]byte, error) {
 	if err != nil {
 		return nil, errors.New("the request to the model cannot be encoded") // The original error could quote the prompt.
 	}
-	return stripInvisible(body), nil
+	return StripInvisible(body), nil
 }
 
 // dialectChange returns the flags to toggle before req is retried, or 0.

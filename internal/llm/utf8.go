@@ -112,9 +112,9 @@ func (j *utf8Joiner) flush() string {
 // backslashes, so that they are not mistaken for the start of an escape sequence.
 var hidden = regexp.MustCompile(`(\\\\)|[\x{E0000}-\x{E0FFF}]|(?i:\\udb4[0-3]\\ud[c-f]..)`)
 
-// stripInvisible removes Unicode tag characters and supplementary variation selectors from JSON. They can
+// StripInvisible removes Unicode tag characters and supplementary variation selectors from JSON. They can
 // encode text that a model reads but that is invisible to users and moderation rules.
-func stripInvisible(body []byte) []byte {
+func StripInvisible(body []byte) []byte {
 	for _, sign := range []string{"\xf3\xa0", `\ud`, `\uD`} { // Skip the slow regexp unless it could match.
 		if bytes.Contains(body, []byte(sign)) {
 			return hidden.ReplaceAll(body, []byte("$1"))

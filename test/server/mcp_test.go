@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/oauthex"
 	"golang.org/x/oauth2"
 
+	"kith.example/gateway/adminapi"
 	"kith.example/internal/server/servertest"
 )
 
@@ -63,6 +65,7 @@ type agentReply struct {
 	AccessToken    string      `json:"access_token"`
 	RefreshToken   string      `json:"refresh_token"`
 	Before         uint64      `json:"before"`
+	Threads        []uint64    `json:"threads"`
 	Agents         []struct {
 		ID string `json:"agent_id"`
 	} `json:"agents"`
@@ -234,6 +237,78 @@ func TestMCP_PagesAndCatchesUp(t *testing.T) {
 	}
 }
 
+func TestMCP_PagesReturnEveryMessageAndReplyOnce(t *testing.T) {
+	f := newAgentFixture(t)
+	f.call("cat", "Groups.Join", `{"conversation_id":%s}`, f.club)
+	f.call("cat", "Privacy.Set", `{"act":"SHOW_TO_ASSISTANT","audience":"NOBODY"}`)
+	for _, root := range [][2]string{{"bob", "a"}, {"cat", "b"}, {"bob", "c"}} {
+		seq := f.SendText(t, root[0], f.club, root[1])
+		thread := f.decode(f.call("bob", "Comments.Open", `{"conversation_id":%s,"seq":%d}`, f.club, seq)).ConversationID
+		f.SendText(t, "bob", thread, root[1]+"1")
+		f.SendText(t, "bob", thread, root[1]+"2")
+	}
+	f.SendText(t, "bob", f.club, "d")
+	session := f.connect(false)
+	servertest.Eventually(t, "the chat lists its threads", func() bool {
+		return len(f.decode(f.tool(session, "read_messages", `{"chat_id":"%s"}`, f.club)).Threads) == 3
+	})
+	for _, limit := range []int{1, 2, 30} {
+		texts, threads := f.readAll(session, 0, limit)
+		for _, thread := range threads {
+			replies, _ := f.readAll(session, thread, limit)
+			texts = append(texts, replies...)
+		}
+		if got, want := strings.Join(texts, " "), "a c d a1 a2 b1 b2 c1 c2"; got != want {
+			t.Errorf("with limit %d, the pages have %q, want %q", limit, got, want)
+		}
+	}
+}
+
+// readAll pages through the club, or one of its threads. It returns the texts and the threads, oldest first.
+func (f *agentFixture) readAll(session *mcp.ClientSession, thread uint64, limit int) (texts []string, threads []uint64) {
+	f.t.Helper()
+	for before := uint64(0); ; {
+		page := f.decode(f.tool(session, "read_messages", `{"chat_id":"%s","thread":%d,"limit":%d,"before":%d}`, f.club, thread, limit, before))
+		if len(page.Messages) > limit || before != 0 && page.Before >= before {
+			f.t.Fatalf("with limit %d, the page before %d is %+v", limit, before, page)
+		}
+		for _, m := range slices.Backward(page.Messages) {
+			texts = slices.Insert(texts, 0, m.Text)
+		}
+		threads = append(page.Threads, threads...)
+		before = page.Before
+		if before == 0 {
+			return texts, threads
+		}
+	}
+}
+
+func TestMCP_StripsInvisibleCharacters(t *testing.T) {
+	f := newAgentFixture(t)
+	const tag = "\U000E0041"
+	f.call("bob", "Profiles.Change", `{"first_name":"Bo%sb"}`, tag)
+	f.call("bob", "Groups.Change", `{"conversation_id":%s,"name":"Cl%sub"}`, f.club, tag)
+	f.call("bob", "Messages.Send", `{"conversation_id":%s,"content":{"text":{"text":"ti%sdes"}}}`, f.club, tag)
+	token := f.register().signIn().AccessToken
+	wantContains(t, "the messages", f.post(token, strings.Replace(listChatsCall, "list_chats", "catch_up", 1)).WantNot(t, tag).Text,
+		`"text":"tides"`, `"from":"Bob"`, `"chat":"Club"`, `\"text\":\"tides\"`)
+	f.post(token, listChatsCall).Want(t, 200, `"name":"Club"`).WantNot(t, tag)
+}
+
+func TestMCP_PublicPageLabelsPost(t *testing.T) {
+	f := newAgentFixture(t)
+	w := f.clientFor(t, "ann").createTribe("Paddlers", "")
+	session := f.connect(true)
+	f.call("ann", "Agents.SetChats", `{"agent_id":%q,"conversation_ids":[%s]}`, f.agentID(), w.id)
+	var sent struct {
+		ID uint64 `json:"message_id"`
+	}
+	must(t, json.Unmarshal([]byte(f.tool(session, "send_message", `{"chat_id":%q,"text":"tides"}`, w.id)), &sent))
+	f.call("ann", "Posts.Change", `{"conversation_id":%s,"seq":%d,"readers":{"kind":"PUBLIC"}}`, w.id, sent.ID)
+	f.Get(t, w.path).Want(t, 200, ">via Scout<")
+	f.Get(t, fmt.Sprint(w.path, "/", sent.ID)).Want(t, 200, `content="via Scout: tides"`)
+}
+
 func TestMCP_UsesEveryKindOfChat(t *testing.T) {
 	f := newAgentFixture(t)
 	chats := []string{f.OpenDirect(t).String(), f.club.String()}
@@ -347,16 +422,25 @@ func TestMCP_RefusesInvalidAuthorization(t *testing.T) {
 		f.send(http.MethodPost, f.HTTPURL()+"/oauth/register", body).Want(t, 400, `"error":"invalid_`)
 	}
 	for _, change := range [][]string{
-		{"response_type", "token"},
 		{"client_id", c.id + "x"},
 		{"redirect_uri", "http://127.0.0.1:7777/other"},
 		{"redirect_uri", "https://agent.example/callback"},
-		{"code_challenge_method", "plain"},
-		{"code_challenge", ""},
-		{"resource", "https://other.example/mcp"},
 	} {
 		if _, err := f.describe(c.authorizeURL(change...)); err == nil || !strings.Contains(err.Error(), "request is not valid") {
 			t.Errorf("with %v: %v, want an invalid request", change, err)
+		}
+	}
+	for _, test := range []struct{ name, value, want string }{
+		{"response_type", "token", "unsupported_response_type"},
+		{"code_challenge_method", "plain", "invalid_request"},
+		{"code_challenge", "", "invalid_request"},
+		{"resource", "https://other.example/mcp", "invalid_target"},
+	} {
+		described, err := f.describe(c.authorizeURL(test.name, test.value))
+		must(t, err)
+		wantContains(t, "the way back", f.decode(described).DenyURL, agentCallback+"?error="+test.want+"&error_description=", "&state=a%26b")
+		if f.decode(described).Ticket != "" {
+			t.Errorf("a request with %s=%s can be approved", test.name, test.value)
 		}
 	}
 	described, err := f.describe(c.authorizeURL("redirect_uri", "http://127.0.0.1:8888/callback", "scope", "chats:read"))
@@ -410,6 +494,65 @@ func TestMCP_TokensWorkOnceAndOnlyAtMCP(t *testing.T) {
 	tokens = c.signIn()
 	f.erase(t, "ann")
 	f.post(tokens.AccessToken, listChatsCall).Want(t, 401, "")
+}
+
+func TestMCP_OnlyRedirectURIIsTheDefault(t *testing.T) {
+	f := newAgentFixture(t)
+	c := f.register()
+	c.exchange(f.approve(c.authorizeURL("redirect_uri", ""), true).Get("code"), "redirect_uri", "").Want(t, 200, "access_token")
+	c.id = f.decode(f.send(http.MethodPost, f.HTTPURL()+"/oauth/register", `{"redirect_uris":["`+agentCallback+`","`+agentCallback+`2"]}`).Text).ClientID
+	if _, err := f.describe(c.authorizeURL("redirect_uri", "")); err == nil || !strings.Contains(err.Error(), "redirect_uri is missing") {
+		t.Errorf("with two registered URIs: %v, want an invalid request", err)
+	}
+}
+
+func TestMCP_SuspensionKeepsTokens(t *testing.T) {
+	f := newAgentFixture(t)
+	c := f.register()
+	tokens := c.signIn()
+	key := f.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: []string{"moderate"}}, "")
+	f.Post(t, "Users.Suspend", `{"user_id":"ann","reason":"spam"}`, bearer(key)...).Want(t, 200, "")
+	c.refresh(tokens.RefreshToken).Want(t, 503, "temporarily_unavailable")
+	f.post(tokens.AccessToken, listChatsCall).Want(t, 403, "")
+	f.Post(t, "Users.Reinstate", `{"user_id":"ann"}`, bearer(key)...).Want(t, 200, "")
+	c.refresh(tokens.RefreshToken).Want(t, 200, "access_token")
+}
+
+func TestMCP_AgentsShareRateLimit(t *testing.T) {
+	const burst = 20
+	f := newAgentFixture(t, "tenants.demo.policy.requests_per_minute=1", fmt.Sprint("tenants.demo.policy.request_burst=", burst))
+	c := f.register()
+	first, second, disconnected := c.signIn(), c.signIn(), c.signIn()
+	f.call("ann", "Agents.Disconnect", `{"agent_id":%q}`, f.agentID())
+	for range burst {
+		f.post(disconnected.AccessToken, listChatsCall)
+	}
+	allowed := 0
+	for range burst {
+		for _, token := range []string{first.AccessToken, second.AccessToken} {
+			if f.post(token, listChatsCall).StatusCode == 200 {
+				allowed++
+			}
+		}
+	}
+	if allowed == 0 || allowed > burst+1 {
+		t.Errorf("two agents make %d requests, want 1 to %d", allowed, burst+1)
+	}
+	f.SendText(t, "ann", f.club, "The user is not locked out")
+}
+
+func TestMCP_CountsTowardTenantQuota(t *testing.T) {
+	f := newAgentFixture(t, "tenants.demo.policy.tenant_requests_per_minute=120")
+	token := f.register().signIn().AccessToken
+	servertest.Eventually(t, "the tenant's quota is used up", func() bool {
+		return strings.Contains(f.post(token, listChatsCall).Text, "request quota")
+	})
+}
+
+func TestMCP_IsOffInEmbeddedProfile(t *testing.T) {
+	f := newAgentFixture(t, "tenants.off.profile=embedded", "tenants.on.profile=embedded", "tenants.on.policy.agent_calls_per_day=10")
+	f.Get(t, "/mcp/off").Want(t, 404, "")
+	f.Get(t, "/mcp/on").Want(t, 401, "")
 }
 
 func TestMCP_ServesOnlyTenantsWithAssistants(t *testing.T) {

@@ -286,7 +286,7 @@ func TestPublicPages_OmitLargeImageWithoutThumbnail(t *testing.T) {
 	}
 }
 
-// Public pages cannot label text as forwarded or generated, so they must omit such posts.
+// The original author of a forwarded post has not agreed to publish it.
 func TestPublicPages_OmitForwardedPosts(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, t.TempDir())

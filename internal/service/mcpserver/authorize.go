@@ -59,59 +59,66 @@ func (s *Service) Answer(info *httpapi.RequestInfo, req proto.Message) (proto.Me
 	return nil, entity.ErrMethodNotFound
 }
 
-// describe returns a ticket with what it has validated, so that the user approves exactly what they have seen.
+// describe returns a ticket with what it has validated, so that the user approves exactly what they have seen. If the request
+// is invalid but its client and redirect URI are valid, there is no ticket, and DenyUrl reports the error to the client.
 func (s *Service) describe(t *tenancy.Tenant, user entity.Caller, req *pb.DescribeAgentRequest) (*pb.DescribeAgentResponse, error) {
 	request, ok := s.verify(t, useRequest, req.Request)
 	if !ok {
 		return nil, errAgentRequestInvalid.With("it has expired, or is for another app")
 	}
-	query, err := parseAuthorization(request)
-	if err != nil {
-		return nil, err
+	query, ok := parseForm(request.Query)
+	if !ok {
+		return nil, errAgentRequestInvalid.With("a parameter is malformed or repeated")
 	}
 	c, err := s.findClient(t, limiter.PartyOf(user), query.Get("client_id"))
 	if err != nil {
 		return nil, err
 	}
-	redirect := c.redirectURI(query.Get("redirect_uri"))
+	uri := query.Get("redirect_uri")
+	if uri == "" && len(c.RedirectURIs) == 1 { // See RFC 6749, section 3.1.2.3.
+		uri = c.RedirectURIs[0]
+	}
+	redirect := c.redirectURI(uri)
 	if redirect == nil {
-		return nil, errAgentRequestInvalid.With("redirect_uri is not registered")
+		return nil, errAgentRequestInvalid.With("redirect_uri is missing or not registered")
 	}
 	scopes := strings.Fields(query.Get("scope"))
 	ticket := claims{
 		Name:        cmp.Or(displayName(c.Name), displayName(redirect.Hostname())),
 		Client:      digest(c.ID),
-		RedirectURI: query.Get("redirect_uri"),
+		RedirectURI: uri,
 		State:       query.Get("state"),
 		Challenge:   query.Get("code_challenge"),
 		WantsWrite:  slices.Contains(scopes, writeScope) || !slices.Contains(scopes, readScope),
 	}
 	ticket.Issuer = request.Issuer
 	ticket.Subject = user.User
-	return &pb.DescribeAgentResponse{
+	resp := &pb.DescribeAgentResponse{
 		Name:         ticket.Name,
 		RedirectHost: redirect.Hostname(),
 		Local:        isLoopback(redirect.Hostname()),
 		WantsWrite:   ticket.WantsWrite,
-		Ticket:       s.sign(t, useTicket, approvalTTL, ticket),
-		DenyUrl:      responseURL(ticket, "error", "access_denied"),
-	}, nil
+	}
+	refusal := checkAuthorization(query, request.Issuer)
+	if refusal == nil {
+		resp.Ticket = s.sign(t, useTicket, approvalTTL, ticket)
+		refusal = url.Values{"error": {"access_denied"}}
+	}
+	resp.DenyUrl = responseURL(ticket, refusal)
+	return resp, nil
 }
 
-// parseAuthorization returns the parameters of an authorization request, and validates those that do not depend on the client.
-func parseAuthorization(request claims) (url.Values, error) {
-	query, ok := parseForm(request.Query)
+// checkAuthorization returns the error response for the parameters that do not depend on the client, or nil if they are valid.
+func checkAuthorization(query url.Values, resource string) url.Values {
 	switch {
-	case !ok:
-		return nil, errAgentRequestInvalid.With("a parameter is malformed or repeated")
 	case query.Get("response_type") != "code":
-		return nil, errAgentRequestInvalid.With("response_type must be code")
+		return unsupportedResponseType.response("response_type must be code")
 	case query.Get("code_challenge_method") != "S256" || !challengePattern.MatchString(query.Get("code_challenge")):
-		return nil, errAgentRequestInvalid.With("PKCE with S256 is required")
-	case !isResource(query["resource"], request.Issuer):
-		return nil, errAgentRequestInvalid.With("resource must be " + request.Issuer)
+		return invalidRequest.response("PKCE with S256 is required")
+	case !isResource(query["resource"], resource):
+		return invalidTarget.response("resource must be " + resource)
 	}
-	return query, nil
+	return nil
 }
 
 // parseForm parses OAuth parameters, of which only resource may be repeated.
@@ -143,12 +150,13 @@ func (s *Service) approve(t *tenancy.Tenant, user entity.Caller, req *pb.Approve
 	}
 	code := claims{Agent: connected.AgentId, Client: ticket.Client, RedirectURI: ticket.RedirectURI, Challenge: ticket.Challenge}
 	code.Subject = user.User
-	return &pb.ApproveAgentResponse{RedirectUrl: responseURL(ticket, "code", s.sign(t, useCode, feature.AgentCodeTTL, code))}, nil
+	response := url.Values{"code": {s.sign(t, useCode, feature.AgentCodeTTL, code)}}
+	return &pb.ApproveAgentResponse{RedirectUrl: responseURL(ticket, response)}, nil
 }
 
 // responseURL returns the ticket's redirect URI with a result, the client's state, and the issuer (RFC 9207).
-func responseURL(ticket claims, name, value string) string {
-	response := url.Values{name: {value}, "iss": {ticket.Issuer}}
+func responseURL(ticket claims, response url.Values) string {
+	response.Set("iss", ticket.Issuer)
 	if ticket.State != "" {
 		response.Set("state", ticket.State)
 	}

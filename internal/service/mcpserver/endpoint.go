@@ -19,6 +19,7 @@ import (
 	"kith.example/actors/policy"
 	"kith.example/gateway/httpapi"
 	"kith.example/gateway/ratelimit"
+	"kith.example/internal/llm"
 )
 
 // requestTimeout limits an MCP request, which can read 50 chats.
@@ -30,6 +31,7 @@ const agentDevice = "mcp "
 
 // An agentRequest is an authenticated request to the MCP endpoint.
 type agentRequest struct {
+	ctx      context.Context // ends after requestTimeout; the context that the SDK passes to a tool never does
 	service  *Service
 	exchange *httpapi.Exchange
 	agent    string
@@ -42,7 +44,10 @@ func requestOf(ctx context.Context) *agentRequest { return ctx.Value(requestKey{
 
 // call calls a method as the agent's user. Its errors have the type *entity.Error.
 func (rq *agentRequest) call(req proto.Message) (proto.Message, error) {
-	reply, p := rq.exchange.CallCharging(ratelimit.AgentOf(rq.exchange.Caller, rq.agent), req)
+	if rq.ctx.Err() != nil {
+		return nil, entity.ErrServerOverloaded
+	}
+	reply, p := rq.exchange.CallCharging(ratelimit.AgentsOf(rq.exchange.Caller), req)
 	if p != nil {
 		return nil, p.Err
 	}
@@ -104,26 +109,30 @@ func (s *Service) writeChallenge(x *httpapi.Exchange, p *httpapi.Problem) {
 
 // serveMCP checks that the agent is still connected, and passes the request to the SDK.
 func (s *Service) serveMCP(x *httpapi.Exchange) *httpapi.Problem {
-	rq := &agentRequest{service: s, exchange: x, agent: strings.TrimPrefix(x.Caller.Device, agentDevice)}
-	reply, err := rq.call(&pb.AuthenticateAgentRequest{AgentId: rq.agent})
-	if err != nil {
+	ctx, cancel := context.WithTimeout(s.http.Context(), requestTimeout)
+	defer cancel()
+	rq := &agentRequest{ctx: ctx, service: s, exchange: x, agent: strings.TrimPrefix(x.Caller.Device, agentDevice)}
+	reply, p := x.CallCharging(ratelimit.AgentOf(x.Caller, rq.agent), &pb.AuthenticateAgentRequest{AgentId: rq.agent})
+	if p != nil {
 		x.Caller = entity.Caller{} // A refused request does not keep the account active.
-		if code := entity.Public(err).Code; code == entity.NotFound || code == entity.Unauthorized {
-			err = errAgentTokenInvalid
+		if p.Err.Code == entity.NotFound || p.Err.Code == entity.Unauthorized {
+			return httpapi.ProblemOf(errAgentTokenInvalid)
 		}
-		return httpapi.ProblemOf(err)
+		return p
 	}
 	// Without a device, the request counts as automated use of the account, which does not prove that the user is present.
 	defer func() { x.Caller.Device = "" }()
+	if p := x.TakeRequest(ratelimit.AgentsOf(x.Caller)); p != nil {
+		return p
+	}
 	authenticated := reply.(*pb.AuthenticateAgentResponse)
 	x.Caller.Limited = authenticated.Limited
 	rq.mayWrite = authenticated.Write
 	if bytes.HasPrefix(bytes.TrimSpace(x.Body), []byte("[")) { // A batch would run many calls for the price of one request.
 		return httpapi.ProblemOf(errAgentRequestInvalid.With("JSON-RPC batches are not supported"))
 	}
-	ctx, cancel := context.WithTimeout(context.WithValue(s.http.Context(), requestKey{}, rq), requestTimeout)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, string(x.Ctx.Method()), mcpPath, bytes.NewReader(x.Body))
+	// The SDK gets no deadline, because it must still return the error of a tool that has timed out.
+	req, err := http.NewRequestWithContext(context.WithValue(s.http.Context(), requestKey{}, rq), string(x.Ctx.Method()), mcpPath, bytes.NewReader(x.Body))
 	if err != nil {
 		return httpapi.ProblemOf(err)
 	}
@@ -137,7 +146,7 @@ func (s *Service) serveMCP(x *httpapi.Exchange) *httpapi.Problem {
 	if allow := resp.header.Get(fasthttp.HeaderAllow); allow != "" {
 		x.Ctx.Response.Header.Set(fasthttp.HeaderAllow, allow)
 	}
-	x.Ctx.SetBody(resp.Bytes())
+	x.Ctx.SetBody(llm.StripInvisible(resp.Bytes()))
 	return nil
 }
 

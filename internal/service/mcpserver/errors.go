@@ -1,6 +1,8 @@
 package mcpserver
 
 import (
+	"net/url"
+
 	"github.com/valyala/fasthttp"
 
 	"kith.example/actors/entity"
@@ -28,14 +30,20 @@ func (code oauthCode) problem(description string) *httpapi.Problem {
 	return p
 }
 
+// response returns the parameters of an error that is sent to a redirect URI.
+func (code oauthCode) response(description string) url.Values {
+	return url.Values{"error": {string(code)}, "error_description": {description}}
+}
+
 const (
-	invalidRequest        oauthCode = "invalid_request"
-	invalidGrant          oauthCode = "invalid_grant"
-	invalidTarget         oauthCode = "invalid_target"
-	unsupportedGrantType  oauthCode = "unsupported_grant_type"
-	invalidRedirectURI    oauthCode = "invalid_redirect_uri"
-	invalidClientMetadata oauthCode = "invalid_client_metadata"
-	unavailable           oauthCode = "temporarily_unavailable"
+	invalidRequest          oauthCode = "invalid_request"
+	invalidGrant            oauthCode = "invalid_grant"
+	unsupportedResponseType oauthCode = "unsupported_response_type"
+	invalidTarget           oauthCode = "invalid_target"
+	unsupportedGrantType    oauthCode = "unsupported_grant_type"
+	invalidRedirectURI      oauthCode = "invalid_redirect_uri"
+	invalidClientMetadata   oauthCode = "invalid_client_metadata"
+	unavailable             oauthCode = "temporarily_unavailable"
 )
 
 // writeOAuthError writes an error in the format of RFC 6749, section 5.2.

@@ -19,6 +19,9 @@ import (
 // accessTTL limits the use of a leaked access token. Disconnecting does not depend on it, because every request checks the agent.
 const accessTTL = 15 * time.Minute
 
+// pausedRetryAfter is how long an agent should wait while its user is restricted. Only a person can lift a restriction.
+const pausedRetryAfter = 5 * time.Minute
+
 // serveToken exchanges an authorization code or a refresh token for new tokens. Both work once: the user's entity counts them,
 // and disconnects the agent if an earlier one returns.
 func (s *Service) serveToken(x *httpapi.Exchange, st site) *httpapi.Problem {
@@ -39,10 +42,7 @@ func (s *Service) serveToken(x *httpapi.Exchange, st site) *httpapi.Problem {
 	reply, p := x.CallLimited(ratelimit.AgentOf(x.Caller, granted.Agent), &pb.RefreshAgentRequest{AgentId: granted.Agent, Rotations: granted.Rotations})
 	if p != nil {
 		x.Caller = entity.Caller{} // A refused request does not keep the account active.
-		if isTransient(p) {
-			return p
-		}
-		return invalidGrant.problem(p.Detail)
+		return refreshProblem(p)
 	}
 	refreshed := reply.(*pb.RefreshAgentResponse)
 	if refreshed.Rotations == 0 {
@@ -64,6 +64,20 @@ func (s *Service) serveToken(x *httpapi.Exchange, st site) *httpapi.Problem {
 		"refresh_token": s.sign(st.tenant, useRefresh, 0, refresh), // It expires with the agent's row.
 		"scope":         scope,
 	})
+}
+
+// refreshProblem returns the response for a failed Agents.Refresh. It is invalid_grant only if the agent is no longer
+// connected, because a client then deletes its tokens.
+func refreshProblem(p *httpapi.Problem) *httpapi.Problem {
+	switch {
+	case isTransient(p):
+		return p
+	case p.Err.Code == entity.Restricted:
+		paused := httpapi.NewProblem(http.StatusServiceUnavailable, p.Err)
+		paused.RetryAfter = pausedRetryAfter
+		return paused
+	}
+	return invalidGrant.problem(p.Detail)
 }
 
 // verifyGrant returns the claims of the code or refresh token in a token request.

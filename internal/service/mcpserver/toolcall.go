@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
-	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
 	feature "kith.example/actors/feature/automation/assistants"
@@ -28,18 +27,19 @@ type toolCall struct {
 // A message is an item of a tool's result.
 type message struct {
 	ChatID    string `json:"chat_id"`
-	MessageID uint64 `json:"message_id,omitempty" jsonschema:"Absent for a comment on a post."`
+	MessageID uint64 `json:"message_id,omitempty" jsonschema:"Absent for a reply in a thread."`
+	Thread    uint64 `json:"thread,omitempty" jsonschema:"For a reply in a thread, the message_id of the message that starts the thread."`
 	assistants.Quote
 }
 
 // addTool registers a tool, and converts its errors and panics to tool errors that the model can read. A failed call also gets
 // a usage record, so that the user sees what their agent has tried.
-func addTool[In, Out any](server *mcp.Server, tool *mcp.Tool, run func(context.Context, *agentRequest, In) (Out, error)) {
+func addTool[In, Out any](server *mcp.Server, tool *mcp.Tool, run func(*agentRequest, In) (Out, error)) {
 	mcp.AddTool(server, tool, func(ctx context.Context, _ *mcp.CallToolRequest, in In) (_ *mcp.CallToolResult, out Out, _ error) {
 		rq := requestOf(ctx)
 		p := rq.service.http.WithRecovery(func(*httpapi.Exchange) *httpapi.Problem {
 			var err error
-			if out, err = run(ctx, rq, in); err != nil {
+			if out, err = run(rq, in); err != nil {
 				return httpapi.ProblemOf(err)
 			}
 			return nil
@@ -59,25 +59,19 @@ func addTool[In, Out any](server *mcp.Server, tool *mcp.Tool, run func(context.C
 // has confirmed that the grants are still valid.
 func addReadingTool[In, Out any](server *mcp.Server, tool *mcp.Tool, run func(*toolCall, In) (Out, error)) {
 	tool.Annotations = &mcp.ToolAnnotations{ReadOnlyHint: true, IdempotentHint: true, OpenWorldHint: new(false)}
-	addTool(server, tool, func(ctx context.Context, rq *agentRequest, in In) (out Out, _ error) {
-		as := func(req proto.Message) (proto.Message, error) {
-			if ctx.Err() != nil {
-				return nil, entity.ErrServerOverloaded
-			}
-			return rq.call(req)
-		}
-		access, err := assistants.Call[*pb.AgentAccessResponse](as, &pb.AgentAccessRequest{AgentId: rq.agent})
+	addTool(server, tool, func(rq *agentRequest, in In) (out Out, _ error) {
+		access, err := assistants.Call[*pb.AgentAccessResponse](rq.call, &pb.AgentAccessRequest{AgentId: rq.agent})
 		if err != nil {
 			return out, err
 		}
-		c := &toolCall{Reader: rq.service.Worker.NewReader(rq.exchange.Caller.Tenant, as)}
+		c := &toolCall{Reader: rq.service.Worker.NewReader(rq.exchange.Caller.Tenant, rq.call)}
 		c.Grants = access.Grants
 		c.Receipt.Provider = access.Name
 		if out, err = run(c, in); err != nil {
 			return out, err
 		}
 		c.Receipt.Partial = c.Truncated
-		_, err = as(&pb.RecordAgentCallRequest{AgentId: rq.agent, Tool: tool.Name, Receipt: c.Receipt})
+		_, err = rq.call(&pb.RecordAgentCallRequest{AgentId: rq.agent, Tool: tool.Name, Receipt: c.Receipt})
 		return out, err
 	})
 }
@@ -126,7 +120,7 @@ func (c *toolCall) cite(w assistants.Range, q assistants.Quote) (message, bool) 
 	c.useGrant(w)
 	c.SourceNumber(&q)
 	c.Cite(q)
-	m := message{ChatID: chatID(w), Quote: q}
+	m := message{ChatID: chatID(w), Thread: q.Where.Post, Quote: q}
 	if !q.IsComment {
 		m.MessageID = q.Where.Seq
 	}

@@ -2,7 +2,6 @@ package mcpserver
 
 import (
 	"cmp"
-	"context"
 	"math"
 	"slices"
 	"strconv"
@@ -47,9 +46,10 @@ func newServer(mayWrite bool) *mcp.Server {
 		Description: "Finds the messages, posts and recent comments that contain all the words of a query, newest first.",
 	}, searchMessages)
 	addReadingTool(server, &mcp.Tool{
-		Name:        "read_messages",
-		Title:       "Read messages",
-		Description: "Returns the latest messages of a chat, or those before a message, oldest first.",
+		Name:  "read_messages",
+		Title: "Read messages",
+		Description: "Returns the latest messages of a chat, or those before a message, oldest first. Replies in threads and comments on posts " +
+			"are separate: the result lists its threads, and you can read each with the thread parameter.",
 	}, readMessages)
 	if mayWrite {
 		addTool(server, &mcp.Tool{
@@ -102,6 +102,7 @@ type messageList struct {
 	Messages []message `json:"messages"`
 	More     bool      `json:"more,omitempty" jsonschema:"Whether there may be more messages than these."`
 	Before   uint64    `json:"before,omitempty" jsonschema:"The value of before that makes read_messages return the next older page."`
+	Threads  []uint64  `json:"threads,omitempty" jsonschema:"The message_id of each message in this page that starts a thread, even if the message is omitted."`
 }
 
 type catchUpInput struct {
@@ -119,8 +120,8 @@ func catchUp(c *toolCall, in catchUpInput) (messageList, error) {
 		limit = maxMessages
 	}
 	err = each(chats, func(w assistants.Range) error {
-		page, _, err := readPage(c, w, &pb.ReadPassagesRequest{Unread: true, Max: limit})
-		out.Messages = append(out.Messages, page...)
+		page, err := readPage(c, w, &pb.ReadPassagesRequest{Unread: true, Max: limit})
+		out.Messages = append(out.Messages, page.Messages...)
 		return err
 	})
 	out.More = c.Truncated
@@ -129,7 +130,8 @@ func catchUp(c *toolCall, in catchUpInput) (messageList, error) {
 
 type readInput struct {
 	ChatID string `json:"chat_id" jsonschema:"A chat from list_chats."`
-	Before uint64 `json:"before,omitempty" jsonschema:"Returns only messages with a lower message_id."`
+	Before uint64 `json:"before,omitempty" jsonschema:"The value of before in the previous result. Without thread, it can also be a message_id."`
+	Thread uint64 `json:"thread,omitempty" jsonschema:"A value from threads. Returns the replies in that thread instead of the chat's messages."`
 	Limit  uint32 `json:"limit,omitempty" jsonschema:"The most messages to return. Default 30, at most 100."`
 }
 
@@ -142,27 +144,38 @@ func readMessages(c *toolCall, in readInput) (out messageList, _ error) {
 		return out, err
 	}
 	req := &pb.ReadPassagesRequest{BeforeSeq: cmp.Or(in.Before, math.MaxUint64), Max: min(cmp.Or(in.Limit, defaultMessages), maxMessages)}
-	out.Messages, out.Before, err = readPage(c, chats[0], req)
+	if in.Thread != 0 {
+		req.Comments = true
+		req.Seqs = []uint64{in.Thread}
+	}
+	out, err = readPage(c, chats[0], req)
 	out.More = c.Truncated
 	return out, err
 }
 
 // readPage returns the latest messages that req selects and that fit in the result, oldest first.
-func readPage(c *toolCall, w assistants.Range, req *pb.ReadPassagesRequest) (page []message, nextBefore uint64, _ error) {
+func readPage(c *toolCall, w assistants.Range, req *pb.ReadPassagesRequest) (page messageList, _ error) {
 	read, err := c.ReadRange(w, req)
 	if err != nil {
-		return nil, 0, err
+		return page, err
 	}
-	page = []message{}
+	page = messageList{Messages: []message{}, Before: read.NextBeforeSeq}
+	if i := slices.IndexFunc(read.Passages, func(p *pb.Passage) bool { return p.Seq == 0 }); i >= 0 { // The page's threads follow its messages.
+		c.useGrant(w)
+		for _, p := range read.Passages[i:] {
+			page.Threads = append(page.Threads, p.Post)
+		}
+		read.Passages = read.Passages[:i]
+	}
 	for _, q := range c.Quotes(w, read) {
 		m, ok := c.cite(w, q)
 		if !ok {
 			break
 		}
-		page = append(page, m)
+		page.Messages = append(page.Messages, m)
 	}
-	slices.Reverse(page)
-	return page, read.NextBeforeSeq, nil
+	slices.Reverse(page.Messages)
+	return page, nil
 }
 
 type searchInput struct {
@@ -221,7 +234,7 @@ type sentMessage struct {
 }
 
 // sendMessage needs no check of its own: Agents.Send checks the grant, and stores the receipt with the message.
-func sendMessage(_ context.Context, rq *agentRequest, in sendInput) (sentMessage, error) {
+func sendMessage(rq *agentRequest, in sendInput) (sentMessage, error) {
 	id, err := strconv.ParseUint(in.ChatID, 10, entity.NumberBits)
 	if err != nil || id == 0 {
 		return sentMessage{}, feature.ErrAgentChatNotGranted

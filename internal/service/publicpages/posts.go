@@ -2,6 +2,7 @@ package publicpages
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +14,8 @@ import (
 
 type post struct {
 	Path, Author, Initial, Day string
-	Named                      bool // Author is a real name, not a placeholder
+	Named                      bool   // Author is a real name, not a placeholder
+	Label                      string // set if a model wrote the post
 	At                         time.Time
 	Hue, Likes, Comments       int
 	Title                      string // albums and meetups only
@@ -45,6 +47,10 @@ func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
 	name := req.name(item.By)
 	p.Author = cmp.Or(name, req.Language.Say("A member"))
 	p.Named = name != ""
+	p.Label = req.label(item.Generated)
+	if p.Label != "" { // Link previews and search results show only the summary.
+		p.words = p.Label + ": " + p.words
+	}
 	p.Initial = initial(p.Author)
 	p.Hue = hue(p.Author)
 	text := cmp.Or(conversation.TextOf(content), &pb.Text{})
@@ -66,6 +72,17 @@ func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
 		p.Host = to.Hostname()
 	}
 	return p, nil
+}
+
+// label returns the label of a generated post, or "" if g is nil.
+func (req *Request) label(g *pb.Generated) string {
+	switch {
+	case g == nil:
+		return ""
+	case g.Agent:
+		return fmt.Sprintf(req.Language.Say("via %s"), g.Provider)
+	}
+	return req.Language.Say("AI-generated")
 }
 
 // name returns an author's name, or "" if their privacy settings do not allow public attribution. Profile photos are

@@ -44,14 +44,30 @@ function Approval({ request }: { request: string }): VNode {
   }, [request]);
   return (
     <Sheet title={strings.connectTitle}>
-      {agent.value ? (
+      {agent.value?.ticket ? (
         <Choices agent={agent.value} />
+      ) : agent.value ? (
+        <InvalidRequest agent={agent.value} />
       ) : (
         <p class={error ? 'pad error-text' : 'pad soft'} role={error ? 'alert' : 'status'}>
           {error || t.loading}
         </p>
       )}
     </Sheet>
+  );
+}
+
+/** InvalidRequest links back to the agent with the error. An automatic redirect would be an open redirector. */
+function InvalidRequest({ agent }: { agent: DescribeAgentResponse }): VNode {
+  return (
+    <div class="pad">
+      <p class="error-text" role="alert">
+        {strings.invalidRequest}
+      </p>
+      <a class="button" href={agent.deny_url} rel="noreferrer">
+        {strings.returnTo(agent.redirect_host ?? '')}
+      </a>
+    </div>
   );
 }
 

@@ -15,6 +15,8 @@ export const en = {
   allow: 'Allow',
   deny: 'Deny',
   returning: 'Connected. Returning to the agent…',
+  invalidRequest: 'This agent can’t connect, because its request isn’t valid.',
+  returnTo: (host: string) => `Return to ${host}`,
   adultsOnly: 'Only adults can connect agents.',
 
   // Settings

@@ -14,6 +14,8 @@ export const zh: Strings = {
   allow: '允许',
   deny: '拒绝',
   returning: '已连接，正在返回智能体…',
+  invalidRequest: '此智能体的请求无效，无法连接。',
+  returnTo: (host) => `返回 ${host}`,
   adultsOnly: '只有成年人可以连接智能体。',
 
   unavailable: '此服务器不允许连接智能体。',

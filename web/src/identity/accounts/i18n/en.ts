@@ -124,7 +124,8 @@ export const en = {
   newPasskey: 'New passkey',
   passkeyDescription: 'Sign in with your face, fingerprint or PIN',
   passwordSaved: 'Password saved',
-  othersStay: 'Your other devices are still signed in. Sign them out if someone else might have access.',
+  othersStay:
+    'Any AI agents were disconnected. Your other devices are still signed in. Sign them out if someone else might have access.',
   passwordDescription: 'Use at least 8 characters. A few words are easy to remember and hard to guess.',
   addressDescription: 'Only used for verification codes. No one else can see it.',
   enterOnly: { MAIL: 'Enter an email address', PHONE: 'Enter a phone number starting with + and the country code' },
