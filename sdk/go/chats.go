@@ -134,6 +134,7 @@ func (c *Client) chatChanged(id uint64) {
 	if v := c.views[id]; v != nil {
 		limit = maxOpenMessages
 		v.changed.notify()
+		v.streams.changed.notify()
 		c.needReactions.fire()
 	}
 	c.logOf(id).trim(limit)
@@ -152,6 +153,9 @@ func (c *Client) dropChat(id uint64) {
 	c.invalidateThreads(id)
 	if v := c.views[id]; v != nil {
 		clear(v.ids)
+		v.streams.items = nil
+		clear(v.streams.texts)
+		c.invalidateStreams(id)
 	}
 	c.chatChanged(id)
 }

@@ -94,7 +94,7 @@ type Client struct {
 
 	needSync, needSend, needSave, needHistory, needSubscribe, needProbe trigger
 	needConnect, needPause, needReport, needReactions, needDelivery     trigger
-	needCatchUp, needThreads                                            trigger
+	needCatchUp, needThreads, needStreams                               trigger
 
 	mu         sync.Mutex // guards the fields below, and everything that they point to
 	status     Status
@@ -207,7 +207,7 @@ func newClient(opts Options) *Client {
 		chats:     map[uint64]*chat{}, views: map[uint64]*view{}, announced: map[uint64][]uint64{},
 		watched: map[string]*watchedUser{}, listeners: map[chan Event]bool{}, unsaved: changes{}, lastSent: map[uint64]uint64{},
 		acknowledged: map[uint64][]*queued{}, unencrypted: map[uint64]bool{}, needProbe: newTrigger(), needCatchUp: newTrigger(),
-		threads: map[uint64]*thread{}, threadLists: map[uint64]*threadList{}, needThreads: newTrigger(),
+		threads: map[uint64]*thread{}, threadLists: map[uint64]*threadList{}, needThreads: newTrigger(), needStreams: newTrigger(),
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.transfers, c.cancelTransfers = context.WithCancel(c.ctx)

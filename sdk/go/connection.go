@@ -105,6 +105,9 @@ func (c *Client) connect(ctx context.Context, token string, known *map[string]tr
 		c.disconnect = cancel
 		clear(c.unencrypted)
 		c.invalidateThreads(0) // Signals are not recovered.
+		for id := range c.views {
+			c.invalidateStreams(id)
+		}
 		c.setStatus(Syncing)
 	} else {
 		cancel()
@@ -124,6 +127,7 @@ func (c *Client) connect(ctx context.Context, token string, known *map[string]tr
 	workers.Go(func() { c.work(ctx, c.needReactions, reactionsPause, c.skipUnavailable(s.refreshReactions)) })
 	workers.Go(func() { c.work(ctx, c.needDelivery, deliveryPause, c.skipUnavailable(c.reportDeliveries)) })
 	workers.Go(func() { c.work(ctx, c.needThreads, threadsPause, c.refreshThreads) })
+	workers.Go(func() { c.work(ctx, c.needStreams, streamsPause, c.refreshStreams) })
 	workers.Go(func() { s.sendProbes(ctx) })
 	workers.Go(func() { s.detectStall(ctx) })
 	workers.Go(func() { c.sendOutbox(ctx) })
@@ -188,6 +192,7 @@ func (c *Client) onSubscribed(channel string, s transport.Subscription) {
 		}
 	case c.chats[id] == nil || c.chats[id].dialog.GetInfo().GetLarge():
 		c.needSync.fire()
+		c.invalidateStreams(id)
 	}
 }
 

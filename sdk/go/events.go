@@ -119,6 +119,7 @@ func (c *Client) receive(channel string, data []byte) {
 	default:
 		c.applyLive(e)
 	}
+	c.applyToStreams(e)
 	c.announce(e)
 }
 

@@ -99,6 +99,7 @@ func (c *Client) applyPage(ctx context.Context, page *api.SyncResponse, done boo
 	c.needHistory.fire()
 	c.needSubscribe.fire()
 	c.needReactions.fire()
+	c.needStreams.fire()
 	c.needDelivery.fire()
 	if c.partial {
 		c.needCatchUp.fire()

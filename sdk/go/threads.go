@@ -141,6 +141,7 @@ func (c *Client) restartThread(id uint64, at transport.Position) {
 	if t := c.threads[id]; t != nil {
 		t.restart(at.Seq)
 		t.epoch = at.Epoch
+		c.invalidateStreams(id)
 		c.needHistory.fire()
 		c.chatChanged(id)
 	}

@@ -32,6 +32,7 @@ type view struct {
 	timelines int
 	ids       map[uint64]string    // by seq, the IDs that messages had while they were pending
 	typing    map[string]time.Time // by user, when their last signal arrived
+	streams   streamList
 
 	changed, typingChanged notifier
 }
@@ -44,12 +45,14 @@ func (c *Client) Timeline(chatID uint64) *Timeline {
 	defer c.mu.Unlock()
 	if c.views[chatID] == nil {
 		c.views[chatID] = &view{ids: map[uint64]string{}, typing: map[string]time.Time{}}
+		c.views[chatID].streams.texts = map[uint64]streamText{}
 	}
 	t := &Timeline{client: c, chatID: chatID, view: c.views[chatID]}
 	t.ctx, t.cancel = context.WithCancel(c.ctx)
 	t.view.timelines++
 	c.needHistory.fire()
 	c.needReactions.fire()
+	c.needStreams.fire()
 	c.needSubscribe.fire()
 	return t
 }

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { on, once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import WebSocket from 'ws';
-import { FakeModel } from '../../web/test/fake-model.mjs';
+import { unusedPort } from '../../web/test/ports.mjs';
 import { Server } from '../../web/test/server.mjs';
 import { shared, until, Fixture } from '../../web/test/fixture.mjs';
 import {
@@ -130,46 +130,51 @@ test('the community app prints what its guide says, and shows nothing that was t
   await shows([], []);
 });
 
-test('the function for answers fills a gap, begins again with the model, and ends', async (reader) => {
-  const model = await FakeModel.start();
-  reader.ends.push(() => model.stop());
-  const server = await Server.start(`assistants.sage.url=${model.url}`, 'assistants.sage.model=tern');
+test('an agent of at most 20 lines streams its answer into a group', async (reader) => {
+  const { code } = (await codeBlocks('assistants')).find((b) => b.name === 'agent.mjs');
+  assert.ok(code.trimEnd().split('\n').length <= 20);
+  const [port, secret] = [await unusedPort(), `whsec_${randomBytes(24).toString('base64')}`];
+  const webhook = [
+    `url=http://127.0.0.1:${port}`,
+    `secret=${secret}`,
+    'insecure_http=true',
+    'insecure_private_addresses=true',
+  ];
+  const server = await Server.start(...webhook.map((setting) => `tenants.demo.webhook.${setting}`));
   reader.ends.push(() => server.stop());
-  await reader.adds('answer.mjs', (await codeBlocks('assistants')).find((b) => b.name === 'answer.mjs').code);
-  const { watchAnswer } = await import(`${reader.dir}/answer.mjs`);
-  const ann = (await community(reader, server.port)).connect(server.token('ann', 'phone'));
-  const { purpose, version } = (await ann.call('Consents.List', {})).consents.find((c) => c.purpose === 'assistants');
-  await ann.call('Consents.Give', { purpose, version });
-  const { conversation_id } = await ann.call('Directs.Open', { user_id: 'assistant~sage' });
-  const { seq } = await ann.call('Messages.Send', { conversation_id, content: { text: { text: 'When?' } } });
-  let [answer, shown] = [await model.asked(), ''];
-  const goesOn = (want, get) =>
-    until(want, () => {
-      answer?.says('· ');
-      return get();
-    }); // The server stores a chunk of the answer only when more text arrives.
-  const shows = (words) => goesOn(words, () => shown?.match(/[a-z]+/g));
-  answer.shows('early');
-  await goesOn(true, async () =>
-    Boolean((await ann.call('Assistants.Text', { conversation_id, seq })).text?.includes('early')),
+  const key = server.runCommand('key', 'create', 'agent', '--scope=write');
+  Object.assign(reader.env, { KITH: `http://127.0.0.1:${server.port}`, KEY: key, WEBHOOK_SECRET: secret, PORT: port });
+  await reader.hasServerClient();
+  await reader.adds('agent.mjs', code);
+  await reader.adds(
+    'model.mjs',
+    `import { existsSync } from 'node:fs';
+    export async function* ask(question) {
+      yield question.toUpperCase();
+      while (!existsSync('seen')) await new Promise((resolve) => setTimeout(resolve, 20));
+      yield ' Soon.';
+    }`,
   );
-  watchAnswer(ann, conversation_id, seq, (text) => {
-    shown = text;
+  await reader.starts('node agent.mjs', /(ready)/);
+  const [ann, agent] = ['ann', 'agent'].map((user) => server.token(user, 'phone'));
+  const { conversation_id } = await server.call(ann, 'Groups.Create', {
+    request_id: '1',
+    name: 'Club',
+    join_rule: 'OPEN',
   });
-  await shows(['early']);
-  answer.shows('late');
-  await shows(['early', 'late']);
-  model.server.closeAllConnections();
-  answer = await model.asked();
-  answer.shows('again');
-  await shows(['again']);
-  answer = void answer.ends();
-  await shows(undefined);
-  shown = 'stale';
-  watchAnswer(ann, conversation_id, seq, (text) => {
-    shown = text;
+  const call = (method, request) => server.call(ann, method, { conversation_id, ...request });
+  await server.call(agent, 'Groups.Join', { conversation_id });
+  const { seq } = await call('Messages.Send', { content: { text: { text: 'When?' } } });
+  await until('WHEN?', async () => {
+    const [stream] = (await call('Assistants.OpenAnswers')).answers ?? [];
+    return stream && (await call('Assistants.Text', { seq: stream.question })).text;
   });
-  await shows(undefined);
+  await reader.adds('seen', '');
+  await until([['agent', seq, 'WHEN? Soon.']], async () =>
+    (await call('Messages.History')).events.flatMap(({ by, body }) =>
+      body?.generated ? [[by, body.reply_to, body.content.text.text]] : [],
+    ),
+  );
 });
 
 /** backend starts the server of the backend guide. `edit` can change the guide's kith.toml. */

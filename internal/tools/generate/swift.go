@@ -20,8 +20,8 @@ const pushMessage protoreflect.FullName = "kith.v1.PushNotification"
 
 // swiftServices are the services that get Swift types. Swift has no way to skip unused types while it compiles, so the list
 // is limited to what a chat app needs.
-var swiftServices = strings.Fields(`Accounts Consents Contacts Devices Dialogs Directs Files Groups Messages People Pins Privacy Profiles
-	Push Reactions Receipts Reports SignIn Terms Threads Typing`)
+var swiftServices = strings.Fields(`Accounts Assistants Consents Contacts Devices Dialogs Directs Files Groups Messages People Pins Privacy
+	Profiles Push Reactions Receipts Reports SignIn Terms Threads Typing`)
 
 var swiftKeywords = strings.Fields(`as associatedtype break case catch class continue default defer deinit do else enum extension fallthrough
 	false fileprivate for func guard if import in init inout internal is let nil operator private protocol public repeat rethrows return

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -23,6 +24,15 @@ func (s *server) call(ctx context.Context, user, method string, request, respons
 }
 
 func (s *server) callAs(ctx context.Context, id identity, method string, request, response any) error {
+	header := http.Header{}
+	if id.user != "" {
+		header.Set("Authorization", "Bearer "+s.token(id, time.Now().Add(time.Hour)))
+	}
+	return s.post(ctx, header, method, request, response)
+}
+
+// post sends a request with the credentials in header, and repeats it after temporary errors.
+func (s *server) post(ctx context.Context, header http.Header, method string, request, response any) error {
 	ctx, cancel := context.WithTimeout(ctx, 2**timeout)
 	defer cancel()
 	requestID := rand.Text()
@@ -32,9 +42,7 @@ func (s *server) callAs(ctx context.Context, id identity, method string, request
 			return err
 		}
 		req.Header = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {requestID}}
-		if id.user != "" {
-			req.Header.Set("Authorization", "Bearer "+s.token(id, time.Now().Add(time.Hour)))
-		}
+		maps.Copy(req.Header, header)
 		res, err := apiClient.Do(req)
 		if err != nil {
 			return err

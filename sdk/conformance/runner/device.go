@@ -40,6 +40,7 @@ type timeline struct {
 	HasOlder bool `json:"has_older"`
 	Typing   []string
 	Messages []message
+	Streams  []object
 }
 
 // newDevice returns a device with empty storage, which the caller must close. Its link leads to the proxy, which

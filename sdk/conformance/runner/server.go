@@ -62,7 +62,8 @@ type server struct {
 	process             *exec.Cmd
 	log                 trace
 	urls                atomic.Pointer[serverURLs]
-	accountTokens       sync.Map // By user ID. See addAccountUser.
+	accountTokens       sync.Map               // By user ID. See addAccountUser.
+	key                 atomic.Pointer[string] // See serverKey.
 }
 
 type serverURLs struct{ HTTP, Internal string }
@@ -178,6 +179,19 @@ func (s *server) addAccountUser(ctx context.Context, user string) error {
 	}
 	s.accountTokens.Store(user, strings.TrimSpace(string(token)))
 	return nil
+}
+
+// serverKey returns a key of the main tenant that can write as any user.
+func (s *server) serverKey(ctx context.Context) (string, error) {
+	if s.key.Load() == nil {
+		addr := strings.TrimPrefix(s.urls.Load().Internal, "http://")
+		key, err := s.command(ctx, "key", "create", newUser("agent"), "--tenant", "main", "--scope", "write", "--addr", addr).Output()
+		if err != nil {
+			return "", fmt.Errorf("kith key create: %w\n%s", err, &s.log)
+		}
+		s.key.Store(new(strings.TrimSpace(string(key))))
+	}
+	return *s.key.Load(), nil
 }
 
 // identity is the subject of a token.

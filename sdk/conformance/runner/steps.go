@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"maps"
 	"math/rand/v2"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -42,7 +43,7 @@ var driverOps = map[string]bool{
 	"close": false, "sign_out": false, "open_direct": false, "retry": false, "discard": false, "flush": false, "watch_user": false,
 	"register_push": false, "create_group": false, "sign_in_methods": false, "storage_full": false,
 	"react": true, "accept": true, "decline": true, "reconnect": false, "set_foreground": false,
-	"open_thread": true, "watch_threads": true, "follow_thread": true,
+	"open_thread": true, "watch_threads": true, "follow_thread": true, "stop_stream": true,
 }
 
 // actions run once.
@@ -63,6 +64,7 @@ var actions = map[string]stepFunc{
 	"read_all":       func(r *run, a arguments) (object, error) { return nil, r.readAll(r.ctx, a.Chat) },
 
 	"server":         (*run).callServer,
+	"as_key":         (*run).callAsKey,
 	"connect":        (*run).connect,
 	"post":           (*run).post,
 	"flood":          (*run).flood,
@@ -267,7 +269,7 @@ func (r *run) view(a arguments) (object, error) {
 		return nil, err
 	}
 	t := s.Timelines[a.Chat]
-	view := object{"messages": texts(t.Messages), "has_older": t.HasOlder, "typing": t.Typing}
+	view := object{"messages": texts(t.Messages), "has_older": t.HasOlder, "typing": t.Typing, "streams": t.Streams}
 	maps.Copy(view, raw)
 	reactions := object{}
 	receipts := object{}
@@ -300,6 +302,17 @@ func (r *run) callServer(a arguments) (response object, err error) {
 		a.Request = object{}
 	}
 	err = r.server.callAs(r.ctx, id, a.Method, a.Request, &response)
+	return response, err
+}
+
+// callAsKey is like callServer, with a server key that acts as the user.
+func (r *run) callAsKey(a arguments) (response object, err error) {
+	key, err := r.server.serverKey(r.ctx)
+	if err != nil {
+		return nil, err
+	}
+	header := http.Header{"Authorization": {"Bearer " + key}, "Kith-User": {cmp.Or(a.User, r.vars["bob"].(string))}}
+	err = r.server.post(r.ctx, header, a.Method, a.Request, &response)
 	return response, err
 }
 

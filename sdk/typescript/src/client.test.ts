@@ -3,6 +3,10 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { KithAuth } from './auth.ts';
 import { KithClient, KithError, memoryStorage, unreadCountByType, type ClientOptions } from './index.ts';
+import { platform } from './platform.ts';
+import * as streams from './streams.ts';
+
+platform.streams = streams; // Fake timers do not control when a dynamic import resolves.
 
 const tokenOf = (sub: string, claims = {}) => `header.${btoa(JSON.stringify({ sub, ...claims }))}.signature`;
 const message = (seq: number, text: string, by = 'bob') => ({
@@ -39,6 +43,7 @@ async function open(options: Partial<ClientOptions> = {}) {
     send(text: string) {
       for (const { id, connect, rpc } of text.split('\n').map((line) => JSON.parse(line))) {
         if (connect) queueMicrotask(() => receive({ id, connect: { ping: 600, pong: true, subs: { 'c:1': {} } } }));
+        else if (rpc?.method === 'Assistants.OpenAnswers') setTimeout(() => receive({ id, rpc: { data: {} } }), 500);
         else requests.push({ id, method: rpc?.method });
       }
     }

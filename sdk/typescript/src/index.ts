@@ -19,6 +19,7 @@ export type { Outbox, OutboxRules } from './outbox.ts';
 export type { Person } from './people.ts';
 export type { WatchedUser } from './presence.ts';
 export type { Reaction } from './reactions.ts';
+export type { Stream } from './streams.ts';
 export { pageSize, type SyncEvent } from './sync.ts';
 export type { Following, Thread, ThreadList } from './thread-list.ts';
 export type { Timeline } from './timeline.ts';

@@ -3,4 +3,5 @@ export const platform: {
   websocket?: unknown;
   closeIdleConnections?(): void;
   uploads?: typeof import('./uploads.ts');
+  streams?: typeof import('./streams.ts');
 } = {};

@@ -16,6 +16,7 @@ import { countUnread, type Chat } from './chat.ts';
 import type { KithClient, Status } from './client.ts';
 import type { Message } from './message.ts';
 import type { Person } from './people.ts';
+import type { Stream } from './streams.ts';
 import type { Thread } from './thread-list.ts';
 
 const ClientContext = createContext<KithClient | undefined>(undefined);
@@ -123,6 +124,25 @@ export function useTimeline(chatId: number | undefined): TimelineState {
     typing: useSignal(timeline?.typing) ?? none,
     loadOlder: useCallback(async () => timeline?.loadOlder(), [timeline]),
     markRead: useCallback((seq?: number) => timeline?.markRead(seq), [timeline]),
+  };
+}
+
+/** StreamsState has a timeline's streams. Its functions reject with a KithError, and stay the same until the chat changes. */
+export interface StreamsState {
+  /** Oldest first. An unchanged stream stays the same object. */
+  streams: readonly Stream[];
+  stopStream(id: number): Promise<unknown>;
+  confirmToolCall(id: number, call: number, allow: boolean): Promise<unknown>;
+}
+
+/** useStreams returns the messages that are being streamed. It renders on each chunk, so use it in a small component. */
+export function useStreams(chatId: number | undefined): StreamsState {
+  const client = useKith();
+  const timeline = useResource(useCallback(() => (chatId ? client.timeline(chatId) : undefined), [client, chatId]));
+  return {
+    streams: useSignal(timeline?.streams) ?? none,
+    stopStream: useCallback(async (id) => timeline?.stopStream(id), [timeline]),
+    confirmToolCall: useCallback(async (id, call, allow) => timeline?.confirmToolCall(id, call, allow), [timeline]),
   };
 }
 

@@ -144,3 +144,60 @@ test('the handler accepts a text only if onCheck does', async () => {
   const huge = check.padEnd(5 << 20);
   expect(await post({ onCheck() {} }, huge, sign(huge))).toEqual([401, undefined]);
 });
+
+/** streaming returns a client whose stream calls are recorded. `onWrite` can reject a write. */
+function streaming(onWrite: (index: number) => Response | undefined = () => undefined) {
+  let writes = 0;
+  const { kith, sent } = connect(({ body }) => {
+    if (!body.stream_id) return Response.json({ stream_id: 4 });
+    return body.ending ? Response.json({ seq: 5 }) : (onWrite(writes++) ?? Response.json({}));
+  });
+  const calls = () => sent.slice(1).map(({ body }) => [body.text, body.ending].filter(Boolean).join(' '));
+  return { kith: kith.asUser('agent'), sent, calls };
+}
+
+/** pieces yields each string, waits for each number of ms, and throws each error. */
+async function* pieces(...steps: (string | number | Error)[]): AsyncGenerator<string> {
+  for (const step of steps) {
+    if (step instanceof Error) throw step;
+    if (typeof step === 'string') yield step;
+    else await new Promise((resolve) => setTimeout(resolve, step));
+  }
+}
+
+test('a stream joins pieces, skips a rate-limited write, and repeats its text during silence', async () => {
+  const { kith, calls } = streaming((i) => (i === 0 ? problem('exhausted') : undefined));
+  const result = await settled(kith.streamMessage(1, pieces('a', 'b\ud83d', 500, '\udc4d', 25_000, 'c')));
+  expect(result).toEqual({ outcome: 'complete', seq: 5 });
+  expect(calls()).toEqual(['ab', 'ab👍', 'ab👍', 'ab👍c COMPLETE']);
+});
+
+test.each([
+  ['€', 10_922],
+  ['\u0001', 10_752],
+])('a stream of %j is cut off to fit in a request', async (char, length) => {
+  const { kith, sent } = streaming();
+  expect(await settled(kith.streamMessage(1, [char.repeat(40_000)]))).toEqual({ outcome: 'too_large', seq: 5 });
+  expect(sent.at(-1)!.body).toMatchObject({ text: char.repeat(length), ending: 'TOO_LARGE' });
+});
+
+test('a stream whose source or write fails is finished as failed', async () => {
+  const error = new Error('the model is down');
+  const source = streaming();
+  expect(await settled(source.kith.streamMessage(1, pieces('a', error)))).toBe(error);
+  expect(source.calls()).toEqual(['a FAILED']);
+  const write = streaming((i) => (i === 1 ? problem('denied') : undefined));
+  expect(await settled(write.kith.streamMessage(1, pieces('a', 150, 'b', 500)))).toMatchObject({ code: 'denied' });
+  expect(write.calls()).toEqual(['a', 'ab', 'a FAILED']);
+});
+
+test('a stopped stream stops reading its source, and ignores its later error', async () => {
+  for (const rest of [['b', 'c'], [new Error('late')]]) {
+    const { kith, calls } = streaming(() =>
+      Response.json({ code: 'expired', reason: 'stream_ended' }, { status: 410 }),
+    );
+    const source = pieces('a', 5000, ...rest);
+    expect(await settled(kith.streamMessage(1, source))).toEqual({ outcome: 'ended' });
+    expect([calls(), (await source.next()).done]).toEqual([['a'], true]);
+  }
+});

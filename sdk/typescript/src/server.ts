@@ -4,6 +4,7 @@ import { importPKCS8, SignJWT } from 'jose';
 import { KithError } from './errors.ts';
 import { post } from './http.ts';
 import type { Method, Reply, Request } from './methods.ts';
+import { writeStream, type StreamCalls, type StreamOptions, type StreamResult } from './stream-writer.ts';
 import { retryDelay, type Backoff } from './timers.ts';
 import { randomId } from './token.ts';
 import type { CreateUserRequest, CreateUserResponse } from './types.ts';
@@ -11,6 +12,7 @@ import { createWebhookHandler, verifyWebhook } from './webhooks.ts';
 import type { Webhook, WebhookHandler, WebhookHandlers, WebhookHeaders } from './webhooks.ts';
 
 export { KithError } from './errors.ts';
+export type { StreamOptions, StreamResult } from './stream-writer.ts';
 export type { CheckWebhook, EventWebhook, Webhook, WebhookHandler, WebhookHandlers } from './webhooks.ts';
 
 /** ServerOptions configure a KithServerClient. Only `url` is always required. */
@@ -180,6 +182,33 @@ export class KithServerClient {
     await Promise.all(Array.from({ length: maxConcurrentUpserts }, work));
     if (failure) throw failure;
     return responses;
+  }
+
+  /**
+   * streamMessage shows Markdown in a chat or thread while `source` yields its pieces, and then sends it as one message.
+   * Call it on a client from `asUser`. It stops reading at 32 KiB, or when a reader stops the stream. If `source` throws or
+   * the server rejects the text, it sends the text so far with the ending FAILED, and rejects with that error.
+   */
+  async streamMessage(
+    chatId: number,
+    source: AsyncIterable<string> | Iterable<string>,
+    { replyTo, provider, model }: StreamOptions = {},
+  ): Promise<StreamResult> {
+    const { stream_id } = await this.call('Streams.Start', {
+      conversation_id: chatId,
+      reply_to: replyTo,
+      provider,
+      model,
+    });
+    const stream = { conversation_id: chatId, stream_id };
+    const once = new KithServerClient({ ...this.#options, maxRetries: 0 }); // The next write has newer text.
+    once.#userHeader = this.#userHeader;
+    const calls: StreamCalls = {
+      write: (text) => once.call('Streams.Write', { ...stream, text }),
+      finish: (text, ending) => this.call('Streams.Finish', { ...stream, text, ending }),
+      sleep,
+    };
+    return writeStream(calls, source);
   }
 
   /**

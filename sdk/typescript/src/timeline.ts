@@ -7,7 +7,9 @@ import { mergeMessages, type Message } from './message.ts';
 import { observable, observableList } from './observable.ts';
 import type { SentMessages } from './outbox.ts';
 import { loadLatest } from './paging.ts';
+import { platform } from './platform.ts';
 import { shared } from './shared.ts';
+import type { Stream, StreamList } from './streams.ts';
 import { retryDelay } from './timers.ts';
 
 /** Timeline is a live view of the latest messages of a chat or thread. */
@@ -21,6 +23,12 @@ export interface Timeline {
   readonly hasOlder: ReadonlySignal<boolean>;
   /** The IDs of the other users who are typing. */
   readonly typing: ReadonlySignal<readonly string[]>;
+  /** The messages that are being streamed, oldest first. Show them after `messages`. */
+  readonly streams: ReadonlySignal<readonly Stream[]>;
+  /** stopStream ends a stream that has `canStop`. It needs a connection. */
+  stopStream(id: number): Promise<unknown>;
+  /** confirmToolCall allows or declines a stream's waiting tool call, by its `number`. It needs a connection. */
+  confirmToolCall(id: number, call: number, allow: boolean): Promise<unknown>;
   /** loadOlder adds a page of older messages. It needs a connection. */
   loadOlder(): Promise<void>;
   /** markRead marks the messages up to `seq` as read, by default all. It works offline. */
@@ -54,7 +62,17 @@ export function createTimelines(
     const hasReplies = (seq: number) => Boolean(threads.of(chat).get(seq)?.replies);
     let loading: Promise<void> | undefined;
     const loadOlder = () => live.loadMore(chat, log, 'before');
+    // The module loads on demand, so that an app without timelines does not download it at startup.
+    const streamList = signal<StreamList | undefined>(undefined);
+    let isClosed = false;
+    Promise.resolve(platform.streams ?? import('./streams.ts')).then(({ watchStreams }) => {
+      if (!isClosed) streamList.value = watchStreams(core, chat, isThread);
+    }, core.onError);
     return {
+      streams: observableList(() => [...(streamList.value?.streams.value ?? [])], core.onError),
+      stopStream: (question) => core.connection.call('Assistants.Stop', { conversation_id: chat, question }),
+      confirmToolCall: (question, call, allow) =>
+        core.connection.call('Assistants.Confirm', { conversation_id: chat, question, call, allow }),
       messages: observableList(() => mergeMessages(core, chat, sent, state.value, hasReplies), core.onError),
       hasOlder: observable(() => log.value.before, core.onError),
       typing: observable(() => typingIn(chat), core.onError),
@@ -64,6 +82,8 @@ export function createTimelines(
         untracked(() => live.markRead(chat, seq ?? latest));
       },
       close() {
+        isClosed = true;
+        streamList.peek()?.close();
         stop();
         stopReactions();
         stopPeer();

@@ -87,7 +87,8 @@ const commands = {
       encrypted: c.encrypted,
     })),
     requests: kith.chats.value.filter((c) => c.isRequest).map((c) => c.id),
-    timelines: mapValues(timelines, ({ hasOlder, typing, messages }) => ({
+    timelines: mapValues(timelines, ({ hasOlder, typing, messages, streams }) => ({
+      streams: streams.value.map(({ id, author, text, canStop }) => ({ id, author, text, can_stop: canStop })),
       has_older: hasOlder.value,
       typing: typing.value,
       messages: messages.value.map(formatMessage),
@@ -116,6 +117,7 @@ const commands = {
   follow_thread: ({ chat, seq, following }) => kith.setThreadFollowing(chat, seq, following),
   load_older: ({ chat }) => timelines.get(chat).loadOlder(),
   mark_read: ({ chat }) => timelines.get(chat).markRead(),
+  stop_stream: async ({ chat, seq }) => void (await timelines.get(chat).stopStream(seq)),
   send: async ({ chat, text, seq }) => ({ id: await kith.send(chat, text, seq ? { reply: { seq } } : undefined) }),
   send_file: async ({ chat, path }) => ({
     id: await kith.sendFile(chat, await readFile(path), { name: basename(path) }),

@@ -163,6 +163,8 @@ func (d *driver) perform(ctx context.Context, cmd command) error {
 		return d.timelines[cmd.Chat].LoadOlder(ctx)
 	case "mark_read":
 		d.timelines[cmd.Chat].MarkRead()
+	case "stop_stream":
+		return d.timelines[cmd.Chat].StopStream(ctx, cmd.Seq)
 	case "download":
 		return d.download(ctx, cmd)
 	case "edit":

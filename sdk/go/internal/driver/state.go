@@ -32,7 +32,11 @@ func (d *driver) state() object {
 	timelines := map[uint64]object{}
 	online := object{}
 	for id, t := range d.timelines {
-		timelines[id] = object{"has_older": t.HasOlder().Get(), "typing": t.Typing().Get(), "messages": messagesJSON(t.Messages().Get())}
+		var streams []object
+		for _, s := range t.Streams().Get() {
+			streams = append(streams, object{"id": s.ID, "author": s.Author, "text": s.Text, "can_stop": s.CanStop})
+		}
+		timelines[id] = object{"has_older": t.HasOlder().Get(), "typing": t.Typing().Get(), "messages": messagesJSON(t.Messages().Get()), "streams": streams}
 	}
 	for id, card := range d.users {
 		online[id] = card.Get().GetPresence().GetOnline()

@@ -55,10 +55,20 @@ func describe(_ message: Message) -> JSONValue {
     ]
 }
 
+func describe(_ stream: MessageStream) -> JSONValue {
+    [
+        "id": .unsigned(stream.id),
+        "author": .string(stream.author),
+        "text": .string(stream.text),
+        "can_stop": .bool(stream.canStop),
+    ]
+}
+
 func describe(_ timeline: Timeline) -> JSONValue {
     [
         "has_older": .bool(timeline.hasOlder.value),
         "typing": .array(timeline.typing.value.map(JSONValue.string)),
         "messages": .array(timeline.messages.value.map(describe)),
+        "streams": .array(timeline.streams.value.map(describe)),
     ]
 }

@@ -110,6 +110,7 @@ final class Session {
         case "unwatch": timelines.removeValue(forKey: chat)?.close()
         case "load_older": try await timeline(chat).loadOlder()
         case "mark_read": try await timeline(chat).markRead()
+        case "stop_stream": try await timeline(chat).stopStream(seq)
         case "send": return try await ["id": .string(kith.send(chat, text: text, replyTo: seq == 0 ? nil : seq))]
         case "send_file": return try await ["id": .string(kith.sendFile(chat, file: file, mime: "application/octet-stream"))]
         case "download": try await kith.download(message(chat, seq: seq), to: file)

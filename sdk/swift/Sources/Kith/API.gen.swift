@@ -58,6 +58,96 @@ extension API {
         public static var history: APIMethod<HistoryRequest, HistoryResponse> { APIMethod("Messages.History") }
     }
 
+    /// Assistants are users whose messages are written by a language model. Their user IDs start with
+    /// "assistant~". To ask a question, open a direct conversation with an assistant (Directs.Open) and send a
+    /// text message. In a group, add the assistant, then mention it or reply to it. The asker must first
+    /// consent to the purpose "assistants" (Consents.Give).
+    ///
+    /// Answers are streamed: AnswerPending announces the answer, and AnswerChunk signals carry its text. The
+    /// answer is then stored exactly once, as a reply to the question with `generated` set, and AnswerEnded
+    /// follows. A marker such as [3] in the text cites the third source in the answer's receipt.
+    ///
+    /// The model sees only the question, the preceding chat history (in a group, the message being replied to),
+    /// and data that the asker has granted access to. If the tenant has MCP servers, it can also call their tools: see
+    /// ToolCall.
+    ///
+    /// If the provider or the server fails, the answer starts over with a higher `attempt`, for up to three
+    /// attempts. After a crash, that can take 20 seconds. Forwards, search and push notifications have only the
+    /// part of an answer that fits in its message. A user has one direct conversation with each assistant.
+    ///
+    /// An assistant reads only the caption of an image or file; without one, the answer ends with NO_TEXT. An
+    /// answer is visible to everyone who is a member when it finishes. In a group, it can contain links only if
+    /// both the assistant and the asker may send them. Its text is discarded if the chat's auto-delete timer is
+    /// turned off or extended meanwhile. When the asker deletes their account, the answers in groups are deleted
+    /// or kept along with the asker's messages.
+    public enum Assistants {
+        /// Assistants.List returns the available assistants and the caller's remaining quota of questions
+        /// (`assistant_questions_per_day`).
+        public static var list: APIMethod<ListAssistantsRequest, ListAssistantsResponse> { APIMethod("Assistants.List") }
+        /// Assistants.OpenAnswers returns the messages that are being streamed in a conversation or a thread: assistants' answers, Streams,
+        /// and bots' drafts. The caller must be a member.
+        public static var openAnswers: APIMethod<OpenAnswersRequest, OpenAnswersResponse> { APIMethod("Assistants.OpenAnswers") }
+        /// Assistants.Text returns the partial text of an answer in progress, or the full text of a finished answer that was
+        /// truncated to fit in a message. Each response holds up to 12 KiB. It fails with `answer_not_found` if
+        /// `seq` is not an open question or an answer that the caller can read.
+        public static var text: APIMethod<AnswerTextRequest, AnswerTextResponse> { APIMethod("Assistants.Text") }
+        /// Assistants.Receipt reports which data was sent to the model for an answer. Anyone who can read the answer may
+        /// call it, but only the asker sees every source. Other callers see their own messages and the cited
+        /// sources, and get empty entries for the rest.
+        ///
+        /// By comparing the receipt with the chat, the asker can work out whose messages were omitted, but not why.
+        public static var receipt: APIMethod<AnswerReceiptRequest, AnswerReceipt> { APIMethod("Assistants.Receipt") }
+        /// Assistants.Stop ends an answer early and keeps the text generated so far. The caller must be the asker or have
+        /// the DELETE_MESSAGES right; otherwise it fails with `cannot_stop_answer`. Anyone who can write may stop a stream that
+        /// has no asker. A bot's draft can be stopped only if the bot allows it, and its text is not kept. Stopping a finished
+        /// answer has no effect.
+        public static var stop: APIMethod<StopAnswerRequest, StopAnswerResponse> { APIMethod("Assistants.Stop") }
+        /// Assistants.Confirm allows or declines a tool call in the state WAITING. Only the asker can call it. It fails with
+        /// `tool_call_not_waiting` if the call has been decided otherwise or has expired, or if the answer has ended.
+        public static var confirm: APIMethod<ConfirmToolCallRequest, ConfirmToolCallResponse> { APIMethod("Assistants.Confirm") }
+        /// Assistants.Grant allows an assistant to read certain data when it answers the caller. It replaces an existing
+        /// grant with the same scope and conversation. In a group, the assistant uses only grants for that group,
+        /// because all members see the answer. It also skips the messages and threads that some members, or a
+        /// public group's visitors, cannot read.
+        ///
+        /// The model receives each message's text, including spoilers, its link, and the first word of its author's
+        /// name. For a meetup, it also receives the dates, but never the location.
+        ///
+        /// The context of one question is limited to the assistant's `context_bytes` and 500 messages. Comments can
+        /// use half of it, plus any space that posts leave unused. A model can read or search only the latest 100
+        /// comments on each of the latest 100 posts that have comments.
+        ///
+        /// A mention of a user whom the asker does not know becomes "somebody", unless that user's own message appears
+        /// earlier in the context. Members of the same open tribe count as strangers. A name in plain text is not a
+        /// mention, and is sent to the model.
+        ///
+        /// It fails with `assistant_consent_required` if the caller has not consented to the purpose
+        /// "assistants", and with `too_many_grants` if the caller already has 20 grants.
+        ///
+        /// It fails with `encrypted_chat_unsupported` if the data is in an end-to-end encrypted conversation.
+        public static var grant: APIMethod<GrantRequest, GrantResponse> { APIMethod("Assistants.Grant") }
+        /// Assistants.Revoke deletes one of the caller's grants. Answers in progress that use the grant are aborted and
+        /// their text is discarded. Finished answers that used it stay in the conversation, but are never sent to
+        /// the model again.
+        ///
+        /// An answer is part of the model's context only while the question holds all of that answer's grants. A
+        /// follow-up question therefore cannot refer to an answer that used a single-use grant or another member's grant.
+        /// The asker and the authors of all its sources must also still allow SHOW_TO_ASSISTANT, including the sources of
+        /// earlier answers that it built on. Forwarded answers, and answers with more than 400 source authors, are never sent.
+        public static var revoke: APIMethod<RevokeGrantRequest, RevokeGrantResponse> { APIMethod("Assistants.Revoke") }
+        /// Assistants.Grants returns the caller's active grants to assistants, newest first. Agents.List returns those to agents.
+        public static var grants: APIMethod<ListGrantsRequest, ListGrantsResponse> { APIMethod("Assistants.Grants") }
+        /// Assistants.Usage returns a page of the caller's usage records, one per question, newest first. A record has the
+        /// time, model, types of data, outcome and token counts, and expires after `assistant_record_ttl`. Each tool
+        /// call of an agent also has a record, with the messages that it read or sent.
+        ///
+        /// A record includes the text of the question and the answer only if an adult has given the
+        /// "improve_assistants" consent. The text is deleted when the user withdraws that consent, or edits or
+        /// deletes the question. Text is never recorded for questions in groups, protected or disappearing
+        /// questions, or answers that are based on other users' messages.
+        public static var usage: APIMethod<ListUsageRequest, ListUsageResponse> { APIMethod("Assistants.Usage") }
+    }
+
     /// People returns user cards. A card contains the parts of a user's profile and presence that the caller
     /// may see, and the actions that the caller may take. Each user controls this with the Privacy service.
     ///
@@ -884,6 +974,11 @@ extension API {
         case pushChanged(PushChanged)
         case pushRegistered(PushRegistered)
         case pushDue(PushDue)
+        case answerPending(AnswerPending)
+        case answerChunk(AnswerChunk)
+        case answerEnded(AnswerEnded)
+        case grantsChanged(GrantsChanged)
+        case answerChanged(AnswerChanged)
         case pushGivenUp(PushGivenUp)
         case groupPhotoChanged(GroupPhotoChanged)
         /// The body of any other type, including types that are newer than this SDK.
@@ -943,6 +1038,11 @@ extension API {
             case "PushChanged": self = try .pushChanged(fields.decode("body", PushChanged()))
             case "PushRegistered": self = try .pushRegistered(fields.decode("body", PushRegistered()))
             case "PushDue": self = try .pushDue(fields.decode("body", PushDue()))
+            case "AnswerPending": self = try .answerPending(fields.decode("body", AnswerPending()))
+            case "AnswerChunk": self = try .answerChunk(fields.decode("body", AnswerChunk()))
+            case "AnswerEnded": self = try .answerEnded(fields.decode("body", AnswerEnded()))
+            case "GrantsChanged": self = try .grantsChanged(fields.decode("body", GrantsChanged()))
+            case "AnswerChanged": self = try .answerChanged(fields.decode("body", AnswerChanged()))
             case "PushGivenUp": self = try .pushGivenUp(fields.decode("body", PushGivenUp()))
             case "GroupPhotoChanged": self = try .groupPhotoChanged(fields.decode("body", GroupPhotoChanged()))
             default: self = try .other(fields.decode("body", JSONValue.null))
@@ -1003,6 +1103,11 @@ extension API {
             case .pushChanged(let body): body
             case .pushRegistered(let body): body
             case .pushDue(let body): body
+            case .answerPending(let body): body
+            case .answerChunk(let body): body
+            case .answerEnded(let body): body
+            case .grantsChanged(let body): body
+            case .answerChanged(let body): body
             case .pushGivenUp(let body): body
             case .groupPhotoChanged(let body): body
             case .other(let body): body
@@ -1089,6 +1194,26 @@ extension API {
         public static var link: Self { Self(rawValue: "LINK") }
         /// The user's join request was approved.
         public static var approved: Self { Self(rawValue: "APPROVED") }
+    }
+
+    /// A Field is a category of data that was sent to the model.
+    public struct AnswerReceiptField: APIEnum {
+        public let rawValue: String
+        public init(rawValue: String) { self.rawValue = rawValue }
+        public static var unspecified: Self { Self(rawValue: "FIELD_UNSPECIFIED") }
+        public static var question: Self { Self(rawValue: "QUESTION") }
+        /// Earlier questions and answers, and texts that were forwarded to the assistant.
+        public static var talk: Self { Self(rawValue: "TALK") }
+        /// The texts, links and times of the sources, the dates of meetups, and the names of their conversations.
+        public static var messages: Self { Self(rawValue: "MESSAGES") }
+        /// The first word of the names of the sources' authors and of the users they mention.
+        public static var names: Self { Self(rawValue: "NAMES") }
+        public static var tags: Self { Self(rawValue: "TAGS") }
+        public static var area: Self { Self(rawValue: "AREA") }
+        public static var recommendations: Self { Self(rawValue: "RECOMMENDATIONS") }
+        /// The fact that the asker is a minor. Visible only to the asker.
+        public static var isMinor: Self { Self(rawValue: "IS_MINOR") }
+        public static var toolResults: Self { Self(rawValue: "TOOL_RESULTS") }
     }
 
     /// An Audience is the set of users that a privacy rule allows. Each audience includes the ones listed after
@@ -1236,6 +1361,22 @@ extension API {
         public static var dropped: Self { Self(rawValue: "DROPPED") }
     }
 
+    public struct GrantScope: APIEnum {
+        public let rawValue: String
+        public init(rawValue: String) { self.rawValue = rawValue }
+        public static var unspecified: Self { Self(rawValue: "SCOPE_UNSPECIFIED") }
+        /// The most recent messages of a conversation, or posts and comments of a tribe, within a time range.
+        public static var conversation: Self { Self(rawValue: "CONVERSATION") }
+        /// Up to 50 selected messages, such as search results.
+        public static var messages: Self { Self(rawValue: "MESSAGES") }
+        /// The user's interests.
+        public static var tags: Self { Self(rawValue: "TAGS") }
+        /// The user's location, rounded to 0.1 degrees. Not available for minors.
+        public static var area: Self { Self(rawValue: "AREA") }
+        /// The tribes and meetups recommended to the user.
+        public static var recommendations: Self { Self(rawValue: "RECOMMENDATIONS") }
+    }
+
     public struct GroupActivityKind: APIEnum {
         public let rawValue: String
         public init(rawValue: String) { self.rawValue = rawValue }
@@ -1282,6 +1423,18 @@ extension API {
         public static var scam: Self { Self(rawValue: "SCAM") }
         /// The user is impersonating someone.
         public static var fake: Self { Self(rawValue: "FAKE") }
+    }
+
+    /// A Writer is the source of a streamed message.
+    public struct OpenAnswerItemWriter: APIEnum {
+        public let rawValue: String
+        public init(rawValue: String) { self.rawValue = rawValue }
+        /// An assistant. The text is Markdown.
+        public static var unspecified: Self { Self(rawValue: "WRITER_UNSPECIFIED") }
+        /// The Streams service. The text is Markdown.
+        public static var serverKey: Self { Self(rawValue: "SERVER_KEY") }
+        /// A bot's draft, with `entities`. It ends without a message, and the bot sends its own.
+        public static var bot: Self { Self(rawValue: "BOT") }
     }
 
     public struct OwnFileState: APIEnum {
@@ -1547,6 +1700,24 @@ extension API {
         public static var followed: Self { Self(rawValue: "FOLLOWED") }
         /// New replies count as unread, but do not notify the caller. Replying does not unmute the thread.
         public static var muted: Self { Self(rawValue: "MUTED") }
+    }
+
+    public struct ToolCallState: APIEnum {
+        public let rawValue: String
+        public init(rawValue: String) { self.rawValue = rawValue }
+        public static var unspecified: Self { Self(rawValue: "STATE_UNSPECIFIED") }
+        /// The tool is not read-only, so the asker has 5 minutes to call Assistants.Confirm.
+        public static var waiting: Self { Self(rawValue: "WAITING") }
+        public static var running: Self { Self(rawValue: "RUNNING") }
+        public static var done: Self { Self(rawValue: "DONE") }
+        /// The tool reported an error.
+        public static var failed: Self { Self(rawValue: "FAILED") }
+        /// The asker declined the call. Nothing was sent.
+        public static var declined: Self { Self(rawValue: "DECLINED") }
+        /// The asker did not decide in time, or before the answer ended. Nothing was sent.
+        public static var expired: Self { Self(rawValue: "EXPIRED") }
+        /// No usable result arrived. The tool may have run.
+        public static var interrupted: Self { Self(rawValue: "INTERRUPTED") }
     }
 
     public struct AcceptDirectRequest: Codable, Equatable, Sendable {
@@ -1870,6 +2041,323 @@ extension API {
         }
     }
 
+    /// AnswerChanged is sent to the conversation's members when the tool calls of an answer in progress change. Call
+    /// Assistants.OpenAnswers again.
+    public struct AnswerChanged: Codable, Equatable, Sendable {
+        public var question: UInt64
+
+        public init(question: UInt64 = 0) {
+            self.question = question
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.question = try json.decode("question", 0)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("question", self.question, unless: 0)
+        }
+    }
+
+    /// AnswerChunk streams the next piece of an answer to the conversation's members. If `attempt` has
+    /// increased, generation restarted or the text was rewritten, so discard the text received so far. If `offset` is
+    /// past the end of your text, a chunk was lost; call Assistants.Text to fill the gap. In a thread, chunks have no text,
+    /// so every chunk is such a gap.
+    public struct AnswerChunk: Codable, Equatable, Sendable {
+        public var question: UInt64
+        public var attempt: Int
+        /// The position of `text` in the answer, in UTF-16 code units.
+        public var offset: Int
+        public var text: String
+        /// For a bot's draft, if `text` is not empty: the formatting of the whole text.
+        public var entities: [TextEntity]
+
+        public init(question: UInt64 = 0, attempt: Int = 0, offset: Int = 0, text: String = "", entities: [TextEntity] = []) {
+            self.question = question
+            self.attempt = attempt
+            self.offset = offset
+            self.text = text
+            self.entities = entities
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.question = try json.decode("question", 0)
+            self.attempt = try json.decode("attempt", 0)
+            self.offset = try json.decode("offset", 0)
+            self.text = try json.decode("text", "")
+            self.entities = try json.decode("entities", [])
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("question", self.question, unless: 0)
+            try json.encode("attempt", self.attempt, unless: 0)
+            try json.encode("offset", self.offset, unless: 0)
+            try json.encode("text", self.text, unless: "")
+            try json.encode("entities", self.entities, unless: [])
+        }
+    }
+
+    /// AnswerEnded is sent to the conversation's members when an answer stops streaming. Discard the streamed
+    /// text and show the answer's message instead.
+    public struct AnswerEnded: Codable, Equatable, Sendable {
+        public var question: UInt64
+        /// The seq of the message. Zero if there is none, for example because the question was deleted, or the asker or the
+        /// writer left.
+        public var answer: UInt64
+
+        public init(question: UInt64 = 0, answer: UInt64 = 0) {
+            self.question = question
+            self.answer = answer
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.question = try json.decode("question", 0)
+            self.answer = try json.decode("answer", 0)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("question", self.question, unless: 0)
+            try json.encode("answer", self.answer, unless: 0)
+        }
+    }
+
+    /// AnswerPending is sent to a conversation's members when a message starts to stream: an assistant is asked a question,
+    /// a server key calls Streams.Start, or a bot sends a draft. Assistants.OpenAnswers has the details. For an assistant, the
+    /// event is repeated every 10 seconds while no text arrives.
+    public struct AnswerPending: Codable, Equatable, Sendable {
+        /// Identifies the answer. For an assistant it is the seq of the question, and otherwise the seq of this event.
+        public var question: UInt64
+        /// The assistant's user ID. Empty for other writers.
+        public var assistant: String
+
+        public init(question: UInt64 = 0, assistant: String = "") {
+            self.question = question
+            self.assistant = assistant
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.question = try json.decode("question", 0)
+            self.assistant = try json.decode("assistant", "")
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("question", self.question, unless: 0)
+            try json.encode("assistant", self.assistant, unless: "")
+        }
+    }
+
+    /// An AnswerReceipt lists the data that was sent to a model to produce an answer.
+    public struct AnswerReceipt: Codable, Equatable, Sendable {
+        /// The asker's member number.
+        public var asker: Int
+        /// The messages that the model saw. Fetch them with Messages.History; some may have been deleted.
+        public var sources: [AnswerSource]
+        /// Empty if the model was never called.
+        public var fields: [AnswerReceiptField]
+        public var provider: String
+        public var model: String
+        /// Whether the model ran on the same machine as the server.
+        public var local: Bool
+        /// The number of earlier messages sent as chat history.
+        public var earlier: Int
+        /// The number of messages excluded as protected, disappearing, or disallowed by their authors or the rules.
+        public var leftOut: Int
+        /// Whether the granted messages exceeded the context limit, so that only the newest were sent.
+        public var partial: Bool
+        /// The IDs of the grants that the answer used, directly or through earlier answers.
+        public var grants: [UInt64]
+        /// The external moderation services that received the question and the answer.
+        public var reviewers: [String]
+        /// Whether the answer used forwarded messages, directly or through earlier answers.
+        public var forwarded: Bool
+        /// The authors that the answer may quote. Never sent to clients.
+        public var authors: [QuotedAuthor]
+        /// The calls that the model requested, in all attempts.
+        public var toolCalls: [ToolCall]
+
+        public init(asker: Int = 0, sources: [AnswerSource] = [], fields: [AnswerReceiptField] = [], provider: String = "", model: String = "", local: Bool = false, earlier: Int = 0, leftOut: Int = 0, partial: Bool = false, grants: [UInt64] = [], reviewers: [String] = [], forwarded: Bool = false, authors: [QuotedAuthor] = [], toolCalls: [ToolCall] = []) {
+            self.asker = asker
+            self.sources = sources
+            self.fields = fields
+            self.provider = provider
+            self.model = model
+            self.local = local
+            self.earlier = earlier
+            self.leftOut = leftOut
+            self.partial = partial
+            self.grants = grants
+            self.reviewers = reviewers
+            self.forwarded = forwarded
+            self.authors = authors
+            self.toolCalls = toolCalls
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.asker = try json.decode("asker", 0)
+            self.sources = try json.decode("sources", [])
+            self.fields = try json.decode("fields", [])
+            self.provider = try json.decode("provider", "")
+            self.model = try json.decode("model", "")
+            self.local = try json.decode("local", false)
+            self.earlier = try json.decode("earlier", 0)
+            self.leftOut = try json.decode("left_out", 0)
+            self.partial = try json.decode("partial", false)
+            self.grants = try json.decode("grants", [])
+            self.reviewers = try json.decode("reviewers", [])
+            self.forwarded = try json.decode("forwarded", false)
+            self.authors = try json.decode("authors", [])
+            self.toolCalls = try json.decode("tool_calls", [])
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("asker", self.asker, unless: 0)
+            try json.encode("sources", self.sources, unless: [])
+            try json.encode("fields", self.fields, unless: [])
+            try json.encode("provider", self.provider, unless: "")
+            try json.encode("model", self.model, unless: "")
+            try json.encode("local", self.local, unless: false)
+            try json.encode("earlier", self.earlier, unless: 0)
+            try json.encode("left_out", self.leftOut, unless: 0)
+            try json.encode("partial", self.partial, unless: false)
+            try json.encode("grants", self.grants, unless: [])
+            try json.encode("reviewers", self.reviewers, unless: [])
+            try json.encode("forwarded", self.forwarded, unless: false)
+            try json.encode("authors", self.authors, unless: [])
+            try json.encode("tool_calls", self.toolCalls, unless: [])
+        }
+    }
+
+    public struct AnswerReceiptRequest: Codable, Equatable, Sendable {
+        public var conversationId: UInt64
+        /// The question's seq while the answer is in progress, or the answer's seq afterward.
+        public var seq: UInt64
+
+        public init(conversationId: UInt64 = 0, seq: UInt64 = 0) {
+            self.conversationId = conversationId
+            self.seq = seq
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.conversationId = try json.decode("conversation_id", 0)
+            self.seq = try json.decode("seq", 0)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("conversation_id", self.conversationId, unless: 0)
+            try json.encode("seq", self.seq, unless: 0)
+        }
+    }
+
+    /// An AnswerSource identifies a message that an assistant has read or may read.
+    public struct AnswerSource: Codable, Equatable, Sendable {
+        public var conversationId: UInt64
+        public var seq: UInt64
+        /// For a comment in a receipt, the ID of the tribe or page. `post` is then the seq of the post.
+        public var parentId: UInt64
+        public var post: UInt64
+
+        public init(conversationId: UInt64 = 0, seq: UInt64 = 0, parentId: UInt64 = 0, post: UInt64 = 0) {
+            self.conversationId = conversationId
+            self.seq = seq
+            self.parentId = parentId
+            self.post = post
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.conversationId = try json.decode("conversation_id", 0)
+            self.seq = try json.decode("seq", 0)
+            self.parentId = try json.decode("parent_id", 0)
+            self.post = try json.decode("post", 0)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("conversation_id", self.conversationId, unless: 0)
+            try json.encode("seq", self.seq, unless: 0)
+            try json.encode("parent_id", self.parentId, unless: 0)
+            try json.encode("post", self.post, unless: 0)
+        }
+    }
+
+    public struct AnswerTextRequest: Codable, Equatable, Sendable {
+        public var conversationId: UInt64
+        /// The question's seq while the answer is in progress, or the answer's seq afterward.
+        public var seq: UInt64
+        /// Where to start reading, in UTF-16 code units.
+        public var offset: Int
+
+        public init(conversationId: UInt64 = 0, seq: UInt64 = 0, offset: Int = 0) {
+            self.conversationId = conversationId
+            self.seq = seq
+            self.offset = offset
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.conversationId = try json.decode("conversation_id", 0)
+            self.seq = try json.decode("seq", 0)
+            self.offset = try json.decode("offset", 0)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("conversation_id", self.conversationId, unless: 0)
+            try json.encode("seq", self.seq, unless: 0)
+            try json.encode("offset", self.offset, unless: 0)
+        }
+    }
+
+    public struct AnswerTextResponse: Codable, Equatable, Sendable {
+        /// The current attempt, or zero if the answer has ended.
+        public var attempt: Int
+        /// The offset of `text` in UTF-16 code units. It may be less than the requested offset.
+        public var offset: Int
+        public var text: String
+        /// If true, call again with the offset at which `text` ends.
+        public var more: Bool
+        /// For a bot's draft, the formatting of the whole text.
+        public var entities: [TextEntity]
+
+        public init(attempt: Int = 0, offset: Int = 0, text: String = "", more: Bool = false, entities: [TextEntity] = []) {
+            self.attempt = attempt
+            self.offset = offset
+            self.text = text
+            self.more = more
+            self.entities = entities
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.attempt = try json.decode("attempt", 0)
+            self.offset = try json.decode("offset", 0)
+            self.text = try json.decode("text", "")
+            self.more = try json.decode("more", false)
+            self.entities = try json.decode("entities", [])
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("attempt", self.attempt, unless: 0)
+            try json.encode("offset", self.offset, unless: 0)
+            try json.encode("text", self.text, unless: "")
+            try json.encode("more", self.more, unless: false)
+            try json.encode("entities", self.entities, unless: [])
+        }
+    }
+
     public struct AskToJoinRequest: Codable, Equatable, Sendable {
         public var conversationId: UInt64
         public var requestId: String
@@ -1944,6 +2432,140 @@ extension API {
 
     public struct AssignRolesResponse: Codable, Equatable, Sendable {
         public init() {}
+    }
+
+    public struct AssistantItem: Codable, Equatable, Sendable {
+        public var userId: String
+        public var name: String
+        public var about: String
+        public var model: String
+        /// The organization that runs the model.
+        public var provider: String
+        /// Link to the provider's privacy policy; may be empty.
+        public var privacy: String
+        /// Whether the model runs on the same machine as the server.
+        public var local: Bool
+        /// The scopes that users can grant to this assistant.
+        public var scopes: [GrantScope]
+
+        public init(userId: String = "", name: String = "", about: String = "", model: String = "", provider: String = "", privacy: String = "", local: Bool = false, scopes: [GrantScope] = []) {
+            self.userId = userId
+            self.name = name
+            self.about = about
+            self.model = model
+            self.provider = provider
+            self.privacy = privacy
+            self.local = local
+            self.scopes = scopes
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.userId = try json.decode("user_id", "")
+            self.name = try json.decode("name", "")
+            self.about = try json.decode("about", "")
+            self.model = try json.decode("model", "")
+            self.provider = try json.decode("provider", "")
+            self.privacy = try json.decode("privacy", "")
+            self.local = try json.decode("local", false)
+            self.scopes = try json.decode("scopes", [])
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("user_id", self.userId, unless: "")
+            try json.encode("name", self.name, unless: "")
+            try json.encode("about", self.about, unless: "")
+            try json.encode("model", self.model, unless: "")
+            try json.encode("provider", self.provider, unless: "")
+            try json.encode("privacy", self.privacy, unless: "")
+            try json.encode("local", self.local, unless: false)
+            try json.encode("scopes", self.scopes, unless: [])
+        }
+    }
+
+    /// An AssistantUse is the usage record of one question, or of one tool call of an agent.
+    public struct AssistantUse: Codable, Equatable, Sendable {
+        /// Unix milliseconds.
+        public var at: Int64
+        /// The assistant's user ID, or the agent's ID.
+        public var assistant: String
+        /// For an agent, its name.
+        public var model: String
+        public var byApi: Bool
+        public var scopes: [GrantScope]
+        public var fields: [AnswerReceiptField]
+        public var sources: Int
+        /// A keyed hash of the model's entire input.
+        public var digest: Data
+        /// Unspecified if the answer is in progress or was interrupted by a server failure.
+        public var ending: GeneratedEnding
+        /// The moderation category, if the question or answer was blocked.
+        public var verdict: String
+        public var promptTokens: Int
+        public var answerTokens: Int
+        /// The tool that an agent called, such as "search_messages". `ending` is then COMPLETE, or REFUSED if the call failed.
+        public var agentTool: String
+        /// What the agent's tool call returned.
+        @Indirect public var receipt: AnswerReceipt?
+        /// The message that the agent's tool call sent.
+        @Indirect public var sent: AnswerSource?
+
+        public init(at: Int64 = 0, assistant: String = "", model: String = "", byApi: Bool = false, scopes: [GrantScope] = [], fields: [AnswerReceiptField] = [], sources: Int = 0, digest: Data = Data(), ending: GeneratedEnding = .unspecified, verdict: String = "", promptTokens: Int = 0, answerTokens: Int = 0, agentTool: String = "", receipt: AnswerReceipt? = nil, sent: AnswerSource? = nil) {
+            self.at = at
+            self.assistant = assistant
+            self.model = model
+            self.byApi = byApi
+            self.scopes = scopes
+            self.fields = fields
+            self.sources = sources
+            self.digest = digest
+            self.ending = ending
+            self.verdict = verdict
+            self.promptTokens = promptTokens
+            self.answerTokens = answerTokens
+            self.agentTool = agentTool
+            self.receipt = receipt
+            self.sent = sent
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.at = try json.decode("at", 0)
+            self.assistant = try json.decode("assistant", "")
+            self.model = try json.decode("model", "")
+            self.byApi = try json.decode("by_api", false)
+            self.scopes = try json.decode("scopes", [])
+            self.fields = try json.decode("fields", [])
+            self.sources = try json.decode("sources", 0)
+            self.digest = try json.decode("digest", Data())
+            self.ending = try json.decode("ending", .unspecified)
+            self.verdict = try json.decode("verdict", "")
+            self.promptTokens = try json.decode("prompt_tokens", 0)
+            self.answerTokens = try json.decode("answer_tokens", 0)
+            self.agentTool = try json.decode("agent_tool", "")
+            self.receipt = try json.decode("receipt", nil)
+            self.sent = try json.decode("sent", nil)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("at", self.at, unless: 0)
+            try json.encode("assistant", self.assistant, unless: "")
+            try json.encode("model", self.model, unless: "")
+            try json.encode("by_api", self.byApi, unless: false)
+            try json.encode("scopes", self.scopes, unless: [])
+            try json.encode("fields", self.fields, unless: [])
+            try json.encode("sources", self.sources, unless: 0)
+            try json.encode("digest", self.digest, unless: Data())
+            try json.encode("ending", self.ending, unless: .unspecified)
+            try json.encode("verdict", self.verdict, unless: "")
+            try json.encode("prompt_tokens", self.promptTokens, unless: 0)
+            try json.encode("answer_tokens", self.answerTokens, unless: 0)
+            try json.encode("agent_tool", self.agentTool, unless: "")
+            try json.encode("receipt", self.receipt, unless: nil)
+            try json.encode("sent", self.sent, unless: nil)
+        }
     }
 
     /// AudioTags describes an audio file. The sender supplies the fields, and all are optional.
@@ -2605,6 +3227,48 @@ extension API {
     }
 
     public struct ClearHistoryResponse: Codable, Equatable, Sendable {
+        public init() {}
+    }
+
+    public struct ConfirmToolCallRequest: Codable, Equatable, Sendable {
+        public var conversationId: UInt64
+        /// The seq of the question.
+        public var question: UInt64
+        /// The `number` of the ToolCall.
+        public var call: Int
+        /// If false, the tool is not called, and the model is told so.
+        public var allow: Bool
+        /// As in SendRequest.
+        public var epoch: String
+
+        public init(conversationId: UInt64 = 0, question: UInt64 = 0, call: Int = 0, allow: Bool = false, epoch: String = "") {
+            self.conversationId = conversationId
+            self.question = question
+            self.call = call
+            self.allow = allow
+            self.epoch = epoch
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.conversationId = try json.decode("conversation_id", 0)
+            self.question = try json.decode("question", 0)
+            self.call = try json.decode("call", 0)
+            self.allow = try json.decode("allow", false)
+            self.epoch = try json.decode("epoch", "")
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("conversation_id", self.conversationId, unless: 0)
+            try json.encode("question", self.question, unless: 0)
+            try json.encode("call", self.call, unless: 0)
+            try json.encode("allow", self.allow, unless: false)
+            try json.encode("epoch", self.epoch, unless: "")
+        }
+    }
+
+    public struct ConfirmToolCallResponse: Codable, Equatable, Sendable {
         public init() {}
     }
 
@@ -5743,6 +6407,160 @@ extension API {
         public init() {}
     }
 
+    /// A Grant allows an assistant to read certain data when it answers the user, or an agent to use a chat.
+    public struct Grant: Codable, Equatable, Sendable {
+        public var id: UInt64
+        /// The assistant's user ID, or the agent's ID.
+        public var assistant: String
+        public var scope: GrantScope
+        public var conversationId: UInt64
+        /// The inclusive start of the time range, in Unix milliseconds.
+        public var since: Int64
+        /// The exclusive end of the time range, in Unix milliseconds. Zero includes future messages.
+        public var before: Int64
+        public var messages: [AnswerSource]
+        public var latitude: Double
+        public var longitude: Double
+        /// When the grant expires, in Unix milliseconds.
+        public var until: Int64
+        /// Whether the grant applies only to the next question.
+        public var once: Bool
+        /// Whether an agent may also send messages to the conversation.
+        public var write: Bool
+
+        public init(id: UInt64 = 0, assistant: String = "", scope: GrantScope = .unspecified, conversationId: UInt64 = 0, since: Int64 = 0, before: Int64 = 0, messages: [AnswerSource] = [], latitude: Double = 0, longitude: Double = 0, until: Int64 = 0, once: Bool = false, write: Bool = false) {
+            self.id = id
+            self.assistant = assistant
+            self.scope = scope
+            self.conversationId = conversationId
+            self.since = since
+            self.before = before
+            self.messages = messages
+            self.latitude = latitude
+            self.longitude = longitude
+            self.until = until
+            self.once = once
+            self.write = write
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.id = try json.decode("id", 0)
+            self.assistant = try json.decode("assistant", "")
+            self.scope = try json.decode("scope", .unspecified)
+            self.conversationId = try json.decode("conversation_id", 0)
+            self.since = try json.decode("since", 0)
+            self.before = try json.decode("before", 0)
+            self.messages = try json.decode("messages", [])
+            self.latitude = try json.decode("latitude", 0)
+            self.longitude = try json.decode("longitude", 0)
+            self.until = try json.decode("until", 0)
+            self.once = try json.decode("once", false)
+            self.write = try json.decode("write", false)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("id", self.id, unless: 0)
+            try json.encode("assistant", self.assistant, unless: "")
+            try json.encode("scope", self.scope, unless: .unspecified)
+            try json.encode("conversation_id", self.conversationId, unless: 0)
+            try json.encode("since", self.since, unless: 0)
+            try json.encode("before", self.before, unless: 0)
+            try json.encode("messages", self.messages, unless: [])
+            try json.encode("latitude", self.latitude, unless: 0)
+            try json.encode("longitude", self.longitude, unless: 0)
+            try json.encode("until", self.until, unless: 0)
+            try json.encode("once", self.once, unless: false)
+            try json.encode("write", self.write, unless: false)
+        }
+    }
+
+    public struct GrantRequest: Codable, Equatable, Sendable {
+        /// The assistant's user ID.
+        public var assistant: String
+        public var scope: GrantScope
+        /// Required for the CONVERSATION scope.
+        public var conversationId: UInt64
+        /// For the CONVERSATION scope, the inclusive start of the time range, in Unix milliseconds.
+        public var since: Int64
+        /// For the CONVERSATION scope, the exclusive end of the time range. Zero includes future messages.
+        public var before: Int64
+        /// For the MESSAGES scope, 1 to 50 messages.
+        public var messages: [AnswerSource]
+        /// For the AREA scope. Both coordinates are rounded to 0.1 degrees.
+        public var latitude: Double
+        public var longitude: Double
+        /// The grant's lifetime, up to 30 days. Zero creates a single-use grant that expires in 10 minutes.
+        public var seconds: Int
+        /// As in SendRequest.
+        public var epoch: String
+
+        public init(assistant: String = "", scope: GrantScope = .unspecified, conversationId: UInt64 = 0, since: Int64 = 0, before: Int64 = 0, messages: [AnswerSource] = [], latitude: Double = 0, longitude: Double = 0, seconds: Int = 0, epoch: String = "") {
+            self.assistant = assistant
+            self.scope = scope
+            self.conversationId = conversationId
+            self.since = since
+            self.before = before
+            self.messages = messages
+            self.latitude = latitude
+            self.longitude = longitude
+            self.seconds = seconds
+            self.epoch = epoch
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.assistant = try json.decode("assistant", "")
+            self.scope = try json.decode("scope", .unspecified)
+            self.conversationId = try json.decode("conversation_id", 0)
+            self.since = try json.decode("since", 0)
+            self.before = try json.decode("before", 0)
+            self.messages = try json.decode("messages", [])
+            self.latitude = try json.decode("latitude", 0)
+            self.longitude = try json.decode("longitude", 0)
+            self.seconds = try json.decode("seconds", 0)
+            self.epoch = try json.decode("epoch", "")
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("assistant", self.assistant, unless: "")
+            try json.encode("scope", self.scope, unless: .unspecified)
+            try json.encode("conversation_id", self.conversationId, unless: 0)
+            try json.encode("since", self.since, unless: 0)
+            try json.encode("before", self.before, unless: 0)
+            try json.encode("messages", self.messages, unless: [])
+            try json.encode("latitude", self.latitude, unless: 0)
+            try json.encode("longitude", self.longitude, unless: 0)
+            try json.encode("seconds", self.seconds, unless: 0)
+            try json.encode("epoch", self.epoch, unless: "")
+        }
+    }
+
+    public struct GrantResponse: Codable, Equatable, Sendable {
+        @Indirect public var grant: Grant?
+
+        public init(grant: Grant? = nil) {
+            self.grant = grant
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.grant = try json.decode("grant", nil)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("grant", self.grant, unless: nil)
+        }
+    }
+
+    /// GrantsChanged is sent to the user's devices when a grant is created, revoked or consumed by a question.
+    public struct GrantsChanged: Codable, Equatable, Sendable {
+        public init() {}
+    }
+
     /// A GroupActivity is a change that clients show between messages, such as "Ann added Bob".
     public struct GroupActivity: Codable, Equatable, Sendable {
         /// The seq of the change's event, which orders it among the messages.
@@ -7081,6 +7899,47 @@ extension API {
         }
     }
 
+    public struct ListAssistantsRequest: Codable, Equatable, Sendable {
+        public init() {}
+    }
+
+    public struct ListAssistantsResponse: Codable, Equatable, Sendable {
+        public var assistants: [AssistantItem]
+        /// Whether the caller has consented to the purpose "assistants".
+        public var agreed: Bool
+        /// The daily quota, shared by all assistants. It refills gradually.
+        public var questionsPerDay: Int
+        public var questionsLeft: Int
+        /// How many days usage records are kept.
+        public var recordDays: Int
+
+        public init(assistants: [AssistantItem] = [], agreed: Bool = false, questionsPerDay: Int = 0, questionsLeft: Int = 0, recordDays: Int = 0) {
+            self.assistants = assistants
+            self.agreed = agreed
+            self.questionsPerDay = questionsPerDay
+            self.questionsLeft = questionsLeft
+            self.recordDays = recordDays
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.assistants = try json.decode("assistants", [])
+            self.agreed = try json.decode("agreed", false)
+            self.questionsPerDay = try json.decode("questions_per_day", 0)
+            self.questionsLeft = try json.decode("questions_left", 0)
+            self.recordDays = try json.decode("record_days", 0)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("assistants", self.assistants, unless: [])
+            try json.encode("agreed", self.agreed, unless: false)
+            try json.encode("questions_per_day", self.questionsPerDay, unless: 0)
+            try json.encode("questions_left", self.questionsLeft, unless: 0)
+            try json.encode("record_days", self.recordDays, unless: 0)
+        }
+    }
+
     public struct ListBlockedRequest: Codable, Equatable, Sendable {
         /// The cursor from the previous page. Empty for the first page.
         public var cursor: String
@@ -7396,6 +8255,28 @@ extension API {
         }
     }
 
+    public struct ListGrantsRequest: Codable, Equatable, Sendable {
+        public init() {}
+    }
+
+    public struct ListGrantsResponse: Codable, Equatable, Sendable {
+        public var grants: [Grant]
+
+        public init(grants: [Grant] = []) {
+            self.grants = grants
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.grants = try json.decode("grants", [])
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("grants", self.grants, unless: [])
+        }
+    }
+
     public struct ListInvitableRequest: Codable, Equatable, Sendable {
         /// The cursor from the previous page. Empty for the first page.
         public var cursor: String
@@ -7684,6 +8565,58 @@ extension API {
             var json = FieldEncoder(encoder)
             try json.encode("threads", self.threads, unless: [])
             try json.encode("before", self.before, unless: 0)
+        }
+    }
+
+    public struct ListUsageRequest: Codable, Equatable, Sendable {
+        /// The cursor from the previous page. Omit it for the first page.
+        public var cursor: String
+        public var limit: Int
+        /// If set, only the records of this assistant or agent are returned. A page can then be short or empty, so keep paging
+        /// until the cursor is empty.
+        public var assistant: String
+
+        public init(cursor: String = "", limit: Int = 0, assistant: String = "") {
+            self.cursor = cursor
+            self.limit = limit
+            self.assistant = assistant
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.cursor = try json.decode("cursor", "")
+            self.limit = try json.decode("limit", 0)
+            self.assistant = try json.decode("assistant", "")
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("cursor", self.cursor, unless: "")
+            try json.encode("limit", self.limit, unless: 0)
+            try json.encode("assistant", self.assistant, unless: "")
+        }
+    }
+
+    public struct ListUsageResponse: Codable, Equatable, Sendable {
+        public var uses: [UseItem]
+        /// The cursor for the next page. Empty on the last page.
+        public var cursor: String
+
+        public init(uses: [UseItem] = [], cursor: String = "") {
+            self.uses = uses
+            self.cursor = cursor
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.uses = try json.decode("uses", [])
+            self.cursor = try json.decode("cursor", "")
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("uses", self.uses, unless: [])
+            try json.encode("cursor", self.cursor, unless: "")
         }
     }
 
@@ -8414,6 +9347,104 @@ extension API {
             try json.encode("conversation_id", self.conversationId, unless: 0)
             try json.encode("seqs", self.seqs, unless: [])
             try json.encode("through", self.through, unless: 0)
+        }
+    }
+
+    public struct OpenAnswerItem: Codable, Equatable, Sendable {
+        /// Identifies the answer. See AnswerPending.
+        public var question: UInt64
+        /// The assistant's user ID. Empty for other writers.
+        public var assistant: String
+        /// The asker's user ID. Empty if there is none, or if the caller cannot read the question.
+        public var asker: String
+        /// The current attempt, from 1. Zero if generation has not started.
+        public var attempt: Int
+        /// The length of the text so far, in UTF-16 code units.
+        public var length: Int
+        public var writer: OpenAnswerItemWriter
+        /// The user ID of any kind of writer. Empty in a channel without signatures.
+        public var author: String
+        /// The seq of the message that is being answered, or zero.
+        public var replyTo: UInt64
+        /// Whether the caller may call Stop.
+        public var canStop: Bool
+        public var toolCalls: [ToolCall]
+
+        public init(question: UInt64 = 0, assistant: String = "", asker: String = "", attempt: Int = 0, length: Int = 0, writer: OpenAnswerItemWriter = .unspecified, author: String = "", replyTo: UInt64 = 0, canStop: Bool = false, toolCalls: [ToolCall] = []) {
+            self.question = question
+            self.assistant = assistant
+            self.asker = asker
+            self.attempt = attempt
+            self.length = length
+            self.writer = writer
+            self.author = author
+            self.replyTo = replyTo
+            self.canStop = canStop
+            self.toolCalls = toolCalls
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.question = try json.decode("question", 0)
+            self.assistant = try json.decode("assistant", "")
+            self.asker = try json.decode("asker", "")
+            self.attempt = try json.decode("attempt", 0)
+            self.length = try json.decode("length", 0)
+            self.writer = try json.decode("writer", .unspecified)
+            self.author = try json.decode("author", "")
+            self.replyTo = try json.decode("reply_to", 0)
+            self.canStop = try json.decode("can_stop", false)
+            self.toolCalls = try json.decode("tool_calls", [])
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("question", self.question, unless: 0)
+            try json.encode("assistant", self.assistant, unless: "")
+            try json.encode("asker", self.asker, unless: "")
+            try json.encode("attempt", self.attempt, unless: 0)
+            try json.encode("length", self.length, unless: 0)
+            try json.encode("writer", self.writer, unless: .unspecified)
+            try json.encode("author", self.author, unless: "")
+            try json.encode("reply_to", self.replyTo, unless: 0)
+            try json.encode("can_stop", self.canStop, unless: false)
+            try json.encode("tool_calls", self.toolCalls, unless: [])
+        }
+    }
+
+    public struct OpenAnswersRequest: Codable, Equatable, Sendable {
+        public var conversationId: UInt64
+
+        public init(conversationId: UInt64 = 0) {
+            self.conversationId = conversationId
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.conversationId = try json.decode("conversation_id", 0)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("conversation_id", self.conversationId, unless: 0)
+        }
+    }
+
+    public struct OpenAnswersResponse: Codable, Equatable, Sendable {
+        public var answers: [OpenAnswerItem]
+
+        public init(answers: [OpenAnswerItem] = []) {
+            self.answers = answers
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.answers = try json.decode("answers", [])
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("answers", self.answers, unless: [])
         }
     }
 
@@ -9680,6 +10711,40 @@ extension API {
         }
     }
 
+    /// A QuotedAuthor refers to an author indirectly, so that it identifies no one after the author is erased.
+    public struct QuotedAuthor: Codable, Equatable, Sendable {
+        public var conversationId: UInt64
+        /// The author's member number. Zero refers to the conversation itself, until it is dissolved.
+        public var member: Int
+        /// The seq of a forwarded copy of the author's message, as an alternative to `member`.
+        public var copy: UInt64
+        /// As another alternative, messages that must all still exist.
+        public var seqs: [UInt64]
+
+        public init(conversationId: UInt64 = 0, member: Int = 0, copy: UInt64 = 0, seqs: [UInt64] = []) {
+            self.conversationId = conversationId
+            self.member = member
+            self.copy = copy
+            self.seqs = seqs
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.conversationId = try json.decode("conversation_id", 0)
+            self.member = try json.decode("member", 0)
+            self.copy = try json.decode("copy", 0)
+            self.seqs = try json.decode("seqs", [])
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("conversation_id", self.conversationId, unless: 0)
+            try json.encode("member", self.member, unless: 0)
+            try json.encode("copy", self.copy, unless: 0)
+            try json.encode("seqs", self.seqs, unless: [])
+        }
+    }
+
     /// ReactRequest sets the caller's reactions to a message. The server normalizes each emoji to its
     /// fully-qualified form (UTS #51), so variation selectors are ignored. Different skin tones are different
     /// reactions. Compare with the form that the server returns, not the one that you sent.
@@ -10423,6 +11488,32 @@ extension API {
             try json.encode("denies", self.denies, unless: [])
             try json.encode("until", self.until, unless: 0)
         }
+    }
+
+    public struct RevokeGrantRequest: Codable, Equatable, Sendable {
+        public var requestId: String
+        public var id: UInt64
+
+        public init(requestId: String = "", id: UInt64 = 0) {
+            self.requestId = requestId
+            self.id = id
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.requestId = try json.decode("request_id", "")
+            self.id = try json.decode("id", 0)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("request_id", self.requestId, unless: "")
+            try json.encode("id", self.id, unless: 0)
+        }
+    }
+
+    public struct RevokeGrantResponse: Codable, Equatable, Sendable {
+        public init() {}
     }
 
     public struct RevokeInviteLinkRequest: Codable, Equatable, Sendable {
@@ -11755,6 +12846,53 @@ extension API {
         }
     }
 
+    public struct StopAnswerRequest: Codable, Equatable, Sendable {
+        public var conversationId: UInt64
+        /// The seq of the question.
+        public var question: UInt64
+        /// As in SendRequest.
+        public var epoch: String
+
+        public init(conversationId: UInt64 = 0, question: UInt64 = 0, epoch: String = "") {
+            self.conversationId = conversationId
+            self.question = question
+            self.epoch = epoch
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.conversationId = try json.decode("conversation_id", 0)
+            self.question = try json.decode("question", 0)
+            self.epoch = try json.decode("epoch", "")
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("conversation_id", self.conversationId, unless: 0)
+            try json.encode("question", self.question, unless: 0)
+            try json.encode("epoch", self.epoch, unless: "")
+        }
+    }
+
+    public struct StopAnswerResponse: Codable, Equatable, Sendable {
+        /// The seq of an assistant's answer. Zero if it had already ended, and for other writers.
+        public var seq: UInt64
+
+        public init(seq: UInt64 = 0) {
+            self.seq = seq
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.seq = try json.decode("seq", 0)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("seq", self.seq, unless: 0)
+        }
+    }
+
     public struct StopExportRequest: Codable, Equatable, Sendable {
         public var requestId: String
 
@@ -12188,6 +13326,56 @@ extension API {
         }
     }
 
+    /// A ToolCall is an assistant's call to a tool on one of the tenant's MCP servers. The server receives the arguments, the
+    /// asker's user ID, and the conversation's ID, external ID and custom type.
+    public struct ToolCall: Codable, Equatable, Sendable {
+        /// The position among the answer's calls, from 1.
+        public var number: Int
+        /// The name of the MCP server in the list of data processors.
+        public var recipient: String
+        /// The tool's name.
+        public var tool: String
+        /// The tool's name for display.
+        public var title: String
+        /// A JSON object, exactly as it is sent. Only the asker sees it.
+        public var arguments: String
+        /// Whether the MCP server declares that the tool changes nothing.
+        public var readOnly: Bool
+        public var state: ToolCallState
+
+        public init(number: Int = 0, recipient: String = "", tool: String = "", title: String = "", arguments: String = "", readOnly: Bool = false, state: ToolCallState = .unspecified) {
+            self.number = number
+            self.recipient = recipient
+            self.tool = tool
+            self.title = title
+            self.arguments = arguments
+            self.readOnly = readOnly
+            self.state = state
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.number = try json.decode("number", 0)
+            self.recipient = try json.decode("recipient", "")
+            self.tool = try json.decode("tool", "")
+            self.title = try json.decode("title", "")
+            self.arguments = try json.decode("arguments", "")
+            self.readOnly = try json.decode("read_only", false)
+            self.state = try json.decode("state", .unspecified)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("number", self.number, unless: 0)
+            try json.encode("recipient", self.recipient, unless: "")
+            try json.encode("tool", self.tool, unless: "")
+            try json.encode("title", self.title, unless: "")
+            try json.encode("arguments", self.arguments, unless: "")
+            try json.encode("read_only", self.readOnly, unless: false)
+            try json.encode("state", self.state, unless: .unspecified)
+        }
+    }
+
     public struct TypeRequest: Codable, Equatable, Sendable {
         public var conversationId: UInt64
         /// Optional, because repeating the request is harmless.
@@ -12440,6 +13628,28 @@ extension API {
         public init() {}
     }
 
+    public struct UseItem: Codable, Equatable, Sendable {
+        @Indirect public var use: AssistantUse?
+        @Indirect public var texts: UseTexts?
+
+        public init(use: AssistantUse? = nil, texts: UseTexts? = nil) {
+            self.use = use
+            self.texts = texts
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.use = try json.decode("use", nil)
+            self.texts = try json.decode("texts", nil)
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("use", self.use, unless: nil)
+            try json.encode("texts", self.texts, unless: nil)
+        }
+    }
+
     public struct UseLinkRequest: Codable, Equatable, Sendable {
         @Indirect public var installation: Installation?
 
@@ -12563,6 +13773,32 @@ extension API {
             var json = FieldEncoder(encoder)
             try json.encode("challenge", self.challenge, unless: "")
             try json.encode("url", self.url, unless: "")
+        }
+    }
+
+    /// UseTexts stores the text of a question and its answer under the same key as the usage record. It is
+    /// written only if the user has consented to "improve_assistants".
+    public struct UseTexts: Codable, Equatable, Sendable {
+        /// Truncated to 4 KiB, as is the answer.
+        public var question: String
+        /// Empty if the answer is based on other users' messages.
+        public var answer: String
+
+        public init(question: String = "", answer: String = "") {
+            self.question = question
+            self.answer = answer
+        }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try FieldDecoder(decoder)
+            self.question = try json.decode("question", "")
+            self.answer = try json.decode("answer", "")
+        }
+
+        public func encode(to encoder: any Encoder) throws {
+            var json = FieldEncoder(encoder)
+            try json.encode("question", self.question, unless: "")
+            try json.encode("answer", self.answer, unless: "")
         }
     }
 
@@ -12748,7 +13984,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "5aa37971b05636c7"
+    static let schemaVersion = "db141541b20ab121"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {

@@ -350,6 +350,7 @@ public final class KithClient {
     }
 
     func emit(_ event: KithEvent) {
+        timelines.onEvent(event)
         eventStreams.send(event)
     }
 

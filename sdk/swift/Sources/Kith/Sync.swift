@@ -56,6 +56,7 @@ final class Sync {
         client.plaintextGuard.onConnected()
         client.threads.invalidate(chatId: nil)  // Signals are not recovered.
         client.setStatus(.syncing)
+        client.timelines.invalidateStreams(chatId: nil)
         jobs = [
             client.scope.launch { try await self.reportDeliveries() },
             client.scope.launch { try await self.run() },

@@ -107,6 +107,7 @@ final class OpenedThread: Recovery {
         for event in events {
             onEvent(event)
         }
+        client.timelines.invalidateStreams(chatId: id)
         client.changed(id)
     }
 
@@ -114,6 +115,7 @@ final class OpenedThread: Recovery {
     func reset() {
         log = MessageLog(chatId: id, through: 0)
         epoch = nil
+        client.timelines.invalidateStreams(chatId: id)
         client.changed(id)
     }
 

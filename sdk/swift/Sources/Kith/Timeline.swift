@@ -23,6 +23,10 @@ public final class Timeline {
     /// The IDs of the other users who are typing, recording or uploading.
     public nonisolated let typing = StateStream<Set<String>>([])
 
+    /// The messages that are being streamed, oldest first. Show them after ``messages``.
+    public nonisolated let streams = StateStream<[MessageStream]>([])
+
+    private(set) lazy var streamList = Streams(client, chatId: chatId, state: streams)
     private let client: KithClient
     private var typingTimers: [ExactString: Job] = [:]
     private var filling: Job?
@@ -70,7 +74,18 @@ public final class Timeline {
         }
     }
 
-    /// Stops updating the timeline, and ends its streams. Its pending messages are still sent.
+    /// Ends a stream that has ``MessageStream/canStop``. It throws `offline` without a connection.
+    public func stopStream(_ id: UInt64) async throws {
+        try await client.call(API.Assistants.stop, API.StopAnswerRequest(conversationId: chatId, question: id))
+    }
+
+    /// Allows or declines a stream's waiting tool call, by its number. It throws `offline` without a connection.
+    public func confirmToolCall(_ id: UInt64, call: Int, allow: Bool) async throws {
+        let request = API.ConfirmToolCallRequest(conversationId: chatId, question: id, call: call, allow: allow)
+        try await client.call(API.Assistants.confirm, request)
+    }
+
+    /// Stops updating the timeline, and ends its sequences. Its pending messages are still sent.
     public nonisolated func close() {
         Task { @KithActor in client.timelines.remove(self) }
     }
@@ -78,6 +93,7 @@ public final class Timeline {
     func stop() {
         filling?.cancel()
         refreshing?.cancel()
+        streamList.stop()
         messages.finish()
         hasOlder.finish()
         typing.finish()
@@ -93,6 +109,7 @@ public final class Timeline {
         }
         hasOlder.set(log?.hasOlder ?? false)
         messages.set(list)
+        streamList.publish()
         if filling?.isActive != true && isShort {
             filling = client.scope.launch { try await self.fill() }
         }
@@ -211,6 +228,19 @@ final class Timelines {
         }
     }
 
+    func onEvent(_ event: KithEvent) {
+        for timeline in open where timeline.chatId == event.chatId {
+            timeline.streamList.onEvent(event.event)
+        }
+    }
+
+    /// Fetches a chat's streams again, or those of all chats if `chatId` is nil.
+    func invalidateStreams(chatId: UInt64?) {
+        for timeline in open where chatId == nil || timeline.chatId == chatId {
+            timeline.streamList.invalidate()
+        }
+    }
+
     private func updateSubscription(_ chatId: UInt64) {
         let channel = "c:\(chatId)"
         if let thread = client.threads[chatId] {
@@ -220,7 +250,8 @@ final class Timelines {
         } else if client.cache[chatId] == nil {
             client.connection.unwatch(channel)
         } else if client.cache[chatId]?.info.large == true {
-            client.connection.watch(channel) { [sync = client.sync] frame in
+            client.connection.watch(channel) { [weak self, sync = client.sync] frame in
+                if frame.header.push == nil { self?.invalidateStreams(chatId: chatId) }
                 guard frame.header.push != nil, let event: API.Event = try frame.payload() else { return sync.request() }
                 sync.onEvent(channel, event)
             }

@@ -96,6 +96,7 @@ private class Session {
             "follow_thread" -> client.setThreadFollowing(chat, number("seq"), ThreadItem.Following.forNumber(followingNames.indexOf(text("following"))))
             "load_older" -> timeline(chat).loadOlder()
             "mark_read" -> timeline(chat).markRead()
+            "stop_stream" -> timeline(chat).stopStream(number("seq"))
             "send" -> mapOf("id" to client.send(chat, text("text"), replyTo = number("seq").takeIf { it != 0L }))
             "send_file" -> mapOf("id" to client.sendFile(chat, File(text("path")), "application/octet-stream"))
             "download" -> client.download(timeline(chat).messages.value.single { it.seq == number("seq") }, File(text("path")))
@@ -178,7 +179,14 @@ private class Session {
         },
         "requests" to client.chats.value.filter { it.isRequest }.map { it.id },
         "timelines" to timelines.keys.associateWith {
-            timeline(it).run { mapOf("has_older" to hasOlder.value, "typing" to typing.value.toList(), "messages" to messages.value.map(::describe)) }
+            timeline(it).run {
+                mapOf(
+                    "has_older" to hasOlder.value,
+                    "typing" to typing.value.toList(),
+                    "messages" to messages.value.map(::describe),
+                    "streams" to streams.value.map { s -> mapOf("id" to s.id, "author" to s.author, "text" to s.text, "can_stop" to s.canStop) },
+                )
+            }
         },
         "threads" to threads.map { mapOf("replies" to it.replies, "unread" to it.unread, "following" to followingNames[it.followingValue]) },
         "online" to online,

@@ -419,6 +419,7 @@ class KithClient private constructor(
     internal fun logChanged(id: Long) = cache[id]?.let(cache::changed) ?: changed(id)
 
     internal fun emit(event: KithEvent) {
+        timelines.onEvent(event)
         eventStream.tryEmit(event)
     }
 

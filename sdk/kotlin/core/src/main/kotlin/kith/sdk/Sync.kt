@@ -70,6 +70,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         client.guard.onConnected()
         client.threads.invalidate(null) // Signals are not recovered.
         client.setStatus(Status.SYNCING)
+        client.timelines.invalidateStreams(null)
         job = client.scope.launch {
             launch { reportDeliveries() }
             if (!client.outbox.awaitsEpoch) withTimeoutOrNull(OUTBOX_WAIT) { client.outbox.awaitReplies() }

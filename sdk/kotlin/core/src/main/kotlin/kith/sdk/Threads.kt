@@ -100,6 +100,7 @@ internal class OpenedThread(private val client: KithClient, private val id: Long
         val events = early.orEmpty()
         early = null
         events.forEach(::onEvent)
+        client.timelines.invalidateStreams(id)
         client.changed(id)
     }
 
@@ -107,6 +108,7 @@ internal class OpenedThread(private val client: KithClient, private val id: Long
     override fun reset() {
         log = MessageLog(id, 0)
         epoch = ""
+        client.timelines.invalidateStreams(id)
         client.changed(id)
     }
 

@@ -2,11 +2,13 @@ package kith.sdk
 
 import java.io.Closeable
 import kith.api.v1.Api
+import kith.api.v1.ConfirmToolCallRequest
 import kith.api.v1.Event
 import kith.api.v1.HistoryRequest
 import kith.api.v1.ListReactionsRequest
 import kith.api.v1.MarkReadRequest
 import kith.api.v1.MessageReactions
+import kith.api.v1.StopAnswerRequest
 import kotlin.time.Duration.Companion.milliseconds
 import kotlin.time.Duration.Companion.seconds
 import kotlinx.coroutines.Job
@@ -25,6 +27,7 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
     private var filling: Job? = null
     private var refreshing: Job? = null
     private var reactionsPerRequest = PAGE_SIZE
+    internal val streamList = Streams(client, chatId)
     private val log get() = client.logOf(chatId)
 
     /** The sent messages, oldest first and without gaps, followed by the pending and failed ones. */
@@ -35,6 +38,20 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
 
     /** The IDs of the other users who are typing, recording or uploading. */
     val typing: StateFlow<Set<String>> = typingState.asStateFlow()
+
+    /** The messages that are being streamed, oldest first. Show them after [messages]. */
+    val streams: StateFlow<List<Stream>> = streamList.state.asStateFlow()
+
+    /** Ends a stream that has [Stream.canStop]. It throws `offline` without a connection. */
+    suspend fun stopStream(id: Long) {
+        client.call(Api.Assistants.stop(), StopAnswerRequest.newBuilder().setConversationId(chatId).setQuestion(id).build())
+    }
+
+    /** Allows or declines a stream's waiting tool call, by its number. It throws `offline` without a connection. */
+    suspend fun confirmToolCall(id: Long, call: Int, allow: Boolean) {
+        val request = ConfirmToolCallRequest.newBuilder().setConversationId(chatId).setQuestion(id).setCall(call).setAllow(allow)
+        client.call(Api.Assistants.confirm(), request.build())
+    }
 
     /** Adds a page of older messages, if there are any. It throws `offline` without a connection. */
     suspend fun loadOlder(): Unit = client.perform {
@@ -62,6 +79,7 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
         client.scope.launch {
             filling?.cancel()
             refreshing?.cancel()
+            streamList.stop()
             client.timelines.remove(this@Timeline)
         }
     }
@@ -74,6 +92,7 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
             val mine = it.seq?.let(reactions::get)
             if (mine == null) message else message.copy(reactions = message.reactions.withMine(mine, client.userId))
         }
+        streamList.publish()
         hasOlderState.value = log?.hasOlder ?: false
         if (isShort() && filling?.isActive != true) filling = client.scope.launch { fill() }
         if (refreshing?.isActive != true && staleReactions().isNotEmpty()) refreshing = client.scope.launch { refreshReactions() }
@@ -181,11 +200,17 @@ internal class Timelines(private val client: KithClient) {
                 client.connection.unwatch(channel)
             } else if (chat.dialog.info.large) {
                 client.connection.watch(channel) {
+                    if (it.isEmpty()) invalidateStreams(chat.id)
                     if (it.isEmpty()) client.sync.request() else client.sync.onEvent(channel, Event.parseFrom(it))
                 }
             }
         }
     }
+
+    fun onEvent(event: KithEvent) = open.filter { it.chatId == event.chatId }.forEach { it.streamList.onEvent(event) }
+
+    /** Fetches a chat's streams again, or those of all chats if [chatId] is null. */
+    fun invalidateStreams(chatId: Long?) = open.filter { chatId == null || it.chatId == chatId }.forEach { it.streamList.invalidate() }
 
     fun setTyping(chatId: Long?, userId: String, active: Boolean) {
         if (userId != client.userId) open.filter { it.chatId == chatId }.forEach { it.setTyping(userId, active) }
