@@ -26,6 +26,19 @@ const forbidTopLevelAwait = (): Plugin => ({
   },
 });
 
+/**
+ * omitTimelines removes KithClient.timeline from the first load. The web client reads `kith.state` instead, but a bundler
+ * cannot drop an unused member of a class.
+ */
+const omitTimelines = (): Plugin => ({
+  name: 'omit-timelines',
+  apply: 'build',
+  load(id) {
+    if (!id.endsWith('/sdk/typescript/src/timeline.ts')) return;
+    return "export const createTimelines = () => () => { throw new Error('vite.config.ts omits timelines'); };";
+  },
+});
+
 /** awaits reports whether a syntax tree awaits outside a function. */
 function awaits(node: unknown): boolean {
   if (!node || typeof node !== 'object') return false;
@@ -56,6 +69,7 @@ export default defineConfig({
   plugins: [
     forbidTopLevelAwait(),
     patchAgeFallback(),
+    omitTimelines(),
     { name: 'first-paint', transformIndexHtml: { order: 'post', handler: waitForColours } },
     hashBuild(),
   ],

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
+import { FakeModel } from './fake-model.mjs';
 import { until } from './fixture.mjs';
 import { Server } from './server.mjs';
 import { goTo } from './staff-actions.mjs';
@@ -32,4 +33,16 @@ browserTest('embedded: even an owner is not offered what only the backend may do
   await goTo(page, '#/settings/profile');
   await page.getByText('cannot be changed here').waitFor();
   assert.equal(await page.getByRole('textbox').count(), 0);
+});
+
+browserTest('embedded: an assistant is not offered if users cannot create chats', async (fixture) => {
+  fixture.model = await FakeModel.start();
+  const assistant = [`url=${fixture.model.url}`, 'model=tern', 'name=Sage'].map((s) => `assistants.sage.${s}`);
+  fixture.server = await Server.start('tenants.demo.policy.users_create_chats=false', ...assistant);
+  const ann = await fixture.person('Ann');
+  const { page } = ann;
+  await goTo(page, '#/ask/assistant~sage');
+  await page.getByText('You can’t start a chat with this assistant').waitFor();
+  const offers = page.getByRole('link', { name: /^Sage/ }).or(page.getByRole('button', { name: /^Agree/ }));
+  assert.equal(await offers.count(), 0);
 });

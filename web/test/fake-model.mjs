@@ -44,8 +44,10 @@ export class FakeModel {
 class Answer {
   #reply;
   #alive;
+  #tools;
 
-  constructor({ messages }, reply) {
+  constructor({ messages, tools = [] }, reply) {
+    this.#tools = tools.map((tool) => tool.function.name);
     this.shown = messages.map((m) => m.content).join('\n'); // All text that the server sent to the model.
     this.#reply = reply;
     this.#alive = setInterval(() => this.says(' '), 5000); // Prevents the server's idle timeout on a busy machine.
@@ -71,6 +73,15 @@ class Answer {
     clearInterval(this.#alive);
     this.says(text);
     this.#chunk({ delta: {}, finish_reason: 'stop' });
+    this.#reply.end('data: [DONE]\n\n');
+  }
+
+  /** calls ends the response with a call of the offered tool whose name contains `tool`. */
+  calls(tool, args) {
+    clearInterval(this.#alive);
+    const call = { name: this.#tools.find((name) => name.includes(tool)), arguments: JSON.stringify(args) };
+    const delta = { tool_calls: [{ index: 0, id: 'call', type: 'function', function: call }] };
+    this.#chunk({ delta, finish_reason: 'tool_calls' });
     this.#reply.end('data: [DONE]\n\n');
   }
 

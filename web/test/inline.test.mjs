@@ -35,10 +35,11 @@ browserTest('a user allows an inline bot, sends a result, and revokes the consen
   await ann.call('Messages.Send', { conversation_id, content: { image: { media } } });
   const { chat, photo } = await bot.next('message');
   await ann.opens('Wiki');
-  await until(1, async () => {
-    await bot.call('sendMessageDraft', { chat_id: chat.id, draft_id: 1, text: 'What a nice' });
-    return ann.log.getByText('What a nice').count();
-  });
+  await bot.call('sendMessageDraft', { chat_id: chat.id, draft_id: 1, text: '' });
+  await ann.log.getByText('Thinking…').waitFor();
+  const entities = [{ type: 'code', offset: 7, length: 4 }];
+  await bot.call('sendMessageDraft', { chat_id: chat.id, draft_id: 1, text: 'What a nice', entities });
+  await ann.log.locator('code', { hasText: 'nice' }).waitFor();
   await fixture.screenshot(ann, 'bot-draft');
   await bot.call('sendMessage', { chat_id: chat.id, text: 'Saved.' });
   await ann.log.getByText('What a nice').waitFor({ state: 'detached' });

@@ -51,6 +51,7 @@ import './approval.test.mjs';
 import './meetups.test.mjs';
 import './feed.test.mjs';
 import './assistant.test.mjs';
+import './streams.test.mjs';
 import './messaging.test.mjs';
 import './formatting.test.mjs';
 import './update.test.mjs';

@@ -1,6 +1,7 @@
 // The slots of the chat screen, from top to bottom, and of its composer.
 
 import type { GroupActivity } from '@kith/sdk/types';
+import type { Stream } from '@kith/sdk';
 import type { Message } from '@kith/sdk/log';
 import type { RefObject, VNode } from 'preact';
 import type { Dialog } from '../store/dialog.ts';
@@ -27,6 +28,9 @@ export const activityRows = new Slot<[dialog: Dialog, changes: GroupActivity[]]>
 
 /** Rows below the "New messages" divider. `after` is the seq of the last message that was read. */
 export const unreadRows = new Slot<[dialog: Dialog, after: number, count: number]>();
+
+/** Renders a message that is being streamed, after the latest message. */
+export const streamRows = new Slot<[dialog: Dialog, stream: Stream]>();
 
 /** Rows after the latest message. */
 export const lastRows = new Slot<[dialog: Dialog, messages: readonly Message[]]>();

@@ -1,4 +1,4 @@
-// Finds the services that check what an AI model reads and writes, so that a consent can name them.
+// Finds the services that receive what an AI model reads and writes, so that a consent can name them.
 
 import { httpCall } from '../api/http.ts';
 import { language } from '../i18n/index.ts';
@@ -8,11 +8,16 @@ import { useQuery } from './queries.ts';
 const reviewerIds = ['review_moderation', 'review_webhook'];
 
 /** useReviewers returns the reviewers' names. It returns '' if there are none, and undefined until that is known. */
-export function useReviewers(): string | undefined {
+export const useReviewers = (): string | undefined => useProcessorNames((id) => reviewerIds.includes(id));
+
+/** useToolServers is like useReviewers, for the MCP servers whose tools assistants can call. */
+export const useToolServers = (): string | undefined => useProcessorNames((id) => id.startsWith('mcp_'));
+
+function useProcessorNames(matches: (id: string) => boolean): string | undefined {
   const [names] = useQuery(
     async () => {
       const { processors = [] } = await httpCall('Processors.List', { language: language.value });
-      return [...new Set(processors.filter((p) => reviewerIds.includes(p.id!)).map((p) => p.name))].join(', ');
+      return [...new Set(processors.filter((p) => matches(p.id!)).map((p) => p.name))].join(', ');
     },
     () => false,
   );

@@ -5,108 +5,68 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { call } from '../../api/socket.ts';
+import type { Stream } from '@kith/sdk';
 import type { AnswerReceipt, GeneratedEnding } from '@kith/sdk/types';
 import { Avatar, hue, PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
-import { Lazy } from '../../ui/lazy.tsx';
 import { UserBadge } from '../../ui/badge.tsx';
 import { Quote } from '../../messaging/messages/bubble.tsx';
-import { draftIn } from '../../store/drafts.ts';
+import { MessageText } from '../../components/text/message-text.tsx';
+import { mayMessage } from '../../store/directs.ts';
+import { titleOf } from '../../store/titles.ts';
 import { toAsk } from '../../route.ts';
-import { isAssistant, moderates, type Dialog } from '../../store/dialog.ts';
+import { isAssistant, type Dialog } from '../../store/dialog.ts';
 import { find, type Message } from '@kith/sdk/log';
 import { enqueue, lastError, pending } from '../../store/outbox.ts';
 import { dialog, log, me, nameOf, person } from '../../store/state.ts';
 import { t } from '../../i18n/index.ts';
 import { parseAnswer, citationsIn } from './markdown.ts';
-import { streamingAnswers, stop, useStreamingAnswers } from './streaming.ts';
-import { mentionedAssistant } from './entry.tsx';
-import type { PartialAnswer } from './chunks.ts';
+import { ToolCalls, wasSent } from './tool-calls.tsx';
 import { Prose } from './prose.tsx';
 import { handoverMs, Receipt, useReceipt } from './receipt.tsx';
 import { strings } from './strings.ts';
+import { useQuery } from '../../store/queries.ts';
 import { may } from '../../store/permissions.ts';
 import { SlowHint } from '../../ui/slow-hint.tsx';
 
-/** Recently streamed text, keyed by conversation and question, for reuse by the completed message. */
+/** Recently streamed text, keyed by watchKey, for reuse by the completed message. */
 const watched = new Map<string, string>();
 
-/** OpenAnswers renders the streaming answers at the end of the message list. */
-export function OpenAnswers({ dialog: d, rows }: { dialog: Dialog; rows: readonly Message[] }) {
-  const conversation = d.conversation_id!;
-  const open = useStreamingAnswers(conversation).filter(
-    (a) => !rows.some((m) => m.by === a.assistant && m.body.reply_to === a.question),
-  );
-  const { entities, reply_seq } = draftIn(conversation);
-  const to =
-    !d.peer && (mentionedAssistant(entities) ?? rows.find((m) => m.seq === reply_seq && isAssistant(m.by))?.by);
-  return (
-    <>
-      {open.map((a) => (
-        <StreamingAnswer
-          key={a.question}
-          dialog={d}
-          answer={{ ...a, asker: a.asker ?? rows.find((m) => m.seq === a.question)?.by }}
-        />
-      ))}
-      {to && <Lazy load={() => import('./group.tsx')} name="MentionNotice" props={{ dialog: d, id: to }} quiet />}
-    </>
-  );
-}
+const watchKey = (conversation: number, author = '', replyTo = 0) => `${conversation} ${author} ${replyTo}`;
 
-/**
- * StreamingAnswer renders an answer in progress. Screen readers announce its start and the final message,
- * not each chunk.
- */
-function StreamingAnswer({
-  dialog: d,
-  answer: { question, assistant, asker, attempt, text },
-}: {
-  dialog: Dialog;
-  answer: PartialAnswer;
-}) {
+/** StreamRow renders a message in progress. Screen readers announce its start and the final message, not each chunk. */
+export function StreamRow({ dialog: d, stream }: { dialog: Dialog; stream: Stream }) {
   const conversation = d.conversation_id!;
-  const name = nameOf(person(assistant));
-  const key = `${conversation} ${question}`;
+  const { id, author, replyTo, text, canStop } = stream;
+  const name = author ? nameOf(person(author)) : titleOf(d);
+  const showsAuthor = !d.peer && Boolean(author);
+  const key = watchKey(conversation, author, replyTo);
   watched.set(key, text);
   useEffect(() => () => void setTimeout(() => watched.delete(key), handoverMs), []);
   return (
-    <li class={d.peer ? 'message-group no-avatar' : 'message-group'}>
-      {!d.peer && (
+    <li class={showsAuthor ? 'message-group' : 'message-group no-avatar'}>
+      {showsAuthor && (
         <span class="author-avatar">
-          <PersonAvatar id={assistant} size={34} />
+          <PersonAvatar id={author} size={34} />
         </span>
       )}
       <div class="message-stack">
         <div class="bubble streaming-answer">
           <span class="sr">{strings.isAnswering(name)}</span>
           <div aria-live="off">
-            {!d.peer && (
-              <span class="by" style={{ '--h': hue(assistant) }}>
+            {showsAuthor && (
+              <span class="by" style={{ '--h': hue(author) }}>
                 <span class="truncate">{name}</span>
-                <UserBadge of={person(assistant)} />
+                <UserBadge of={person(author)} />
               </span>
             )}
-            <Quote conversation={conversation} message={{ reply_to: question }} />
-            {text ? (
-              <CitedAnswer key={attempt} conversation={conversation} question={question} seq={question} text={text} />
-            ) : (
-              <Text text="" receipt={null}>
-                <p class="dots">
-                  <i />
-                  <i />
-                  <i />
-                </p>
-                <SlowHint />
-              </Text>
-            )}
+            {replyTo && <Quote conversation={conversation} message={{ reply_to: replyTo }} />}
+            <StreamBody conversation={conversation} stream={stream} />
           </div>
           <span class="timestamp">
             <Icon name="ask" small />
             {t.generated}
-            {!d.peer && (asker === me.value || moderates(d, 'DELETE_MESSAGES')) && (
-              <Stop conversation={conversation} questions={[question]} />
-            )}
+            {canStop && !isAssistant(d.peer) && <Stop conversation={conversation} questions={[id]} />}
           </span>
         </div>
       </div>
@@ -114,13 +74,46 @@ function StreamingAnswer({
   );
 }
 
-export function Stop({
-  conversation,
-  questions = streamingAnswers(conversation).value.map((a) => a.question),
-}: {
-  conversation: number;
-  questions?: readonly number[];
-}) {
+function StreamBody({ conversation, stream }: { conversation: number; stream: Stream }) {
+  const { id, writer, asker, text, entities, toolCalls } = stream;
+  if (writer === 'bot')
+    return text ? (
+      <MessageText said={{ text, entities: [...entities] }} />
+    ) : (
+      <span class="message-text soft">{strings.thinking}</span>
+    );
+  const confirmsIn = asker === me.value ? { conversation_id: conversation, question: id } : undefined;
+  const calls = <ToolCalls calls={toolCalls} confirmsIn={confirmsIn} />;
+  if (text && writer === 'assistant')
+    return (
+      <CitedAnswer conversation={conversation} question={id} seq={id} text={text} isStreaming>
+        {calls}
+      </CitedAnswer>
+    );
+  return (
+    <Text text={text} receipt={null}>
+      {calls}
+      {!text && !toolCalls.some((c) => c.state === 'WAITING') && (
+        <>
+          <p class="dots">
+            <i />
+            <i />
+            <i />
+          </p>
+          {writer === 'assistant' && <SlowHint />}
+        </>
+      )}
+    </Text>
+  );
+}
+
+/** stop bypasses the outbox, because the stream would have ended before a retry. */
+const stop = (conversation_id: number, question: number) =>
+  void call('Assistants.Stop', { conversation_id, question }).catch((error: Error) => {
+    lastError.value = error.message;
+  });
+
+export function Stop({ conversation, questions }: { conversation: number; questions: readonly number[] }) {
   const press = (e: Event) => {
     (document.getElementById('write') ?? (e.currentTarget as HTMLElement).closest<HTMLElement>('[role=log]'))?.focus({
       preventScroll: true,
@@ -146,24 +139,23 @@ export function GeneratedMessage({
   conversation: number;
   message: Message;
 }) {
-  const { ending, notice, more, care } = body.generated!;
+  const { ending, notice, more, care, external } = body.generated!;
   const own = isAssistant(by) && !body.forwarded;
+  const hasWhole = own || (external && !body.forwarded);
   const begins = body.content?.text?.text ?? '';
   const question = body.reply_to ?? 0;
-  const [text, readOn] = useWhole(
-    conversation,
-    seq,
-    begins,
-    own && more ? watched.get(`${conversation} ${question}`) : undefined,
-  );
-  const [near, end] = useNear(watched.has(`${conversation} ${question}`));
+  const key = watchKey(conversation, by, question);
+  const [text, readOn] = useWhole(conversation, seq, begins, hasWhole && more ? watched.get(key) : undefined);
+  const [near, end] = useNear(watched.has(key));
   const known = ending && ending in strings.endings; // For an unknown ending, show the server's text.
   const shown = notice && known ? '' : text;
+  const isRetriable = retriableEndings.includes(ending!);
+  const askedOf = own && (body.replied_by ?? me.value) === me.value ? by : undefined;
   const after = (
     <>
       {more &&
         text === begins &&
-        (own ? (
+        (hasWhole ? (
           <p>
             <button class="button little" tabIndex={-1} onClick={readOn}>
               {strings.readOn}
@@ -172,15 +164,13 @@ export function GeneratedMessage({
         ) : (
           <p class="small soft">{strings.onlyBeginning}</p>
         ))}
-      {known && (
-        <FinishNotice
-          ending={ending as FinishReason}
-          askedOf={own && (body.replied_by ?? me.value) === me.value ? by : undefined}
-        />
-      )}
-      {own && retriableEndings.includes(ending!) && (
-        <AskAgain conversation={conversation} question={question} answer={seq} />
-      )}
+      {known && !isRetriable && <FinishNotice ending={ending as FinishReason} askedOf={askedOf} />}
+      {isRetriable &&
+        (own ? (
+          near && <Failure conversation={conversation} question={question} seq={seq} ending={ending as FinishReason} />
+        ) : (
+          <Unfinished text={strings.unfinished} />
+        ))}
       {care && ending !== 'SELF_HARM' && <CrisisNotice title={strings.inCase} />}
     </>
   );
@@ -200,6 +190,32 @@ export function GeneratedMessage({
 }
 
 const retriableEndings: GeneratedEnding[] = ['FAILED', 'SILENT', 'TOO_LONG', 'UNREVIEWED'];
+
+const Unfinished = ({ text }: { text: string }) => (
+  <p class="ended">
+    <Icon name="warn" small />
+    <span>{text}</span>
+  </p>
+);
+
+/** Failure invites a retry only once the receipt shows that the answer has changed nothing through a tool. */
+function Failure(props: { conversation: number; question: number; seq: number; ending: FinishReason }) {
+  const { conversation, question, seq, ending } = props;
+  // useReceipt starts with the stream's receipt, which may lack the last calls.
+  const [{ value: receipt }] = useQuery(
+    () => call('Assistants.Receipt', { conversation_id: conversation, seq }),
+    undefined,
+    { quiet: true },
+  );
+  if (!receipt) return <Unfinished text={strings.unfinished} />;
+  if (receipt.tool_calls?.some((c) => !c.read_only && wasSent(c))) return <Unfinished text={strings.mayHaveActed} />;
+  return (
+    <>
+      <FinishNotice ending={ending} />
+      <AskAgain conversation={conversation} question={question} answer={seq} />
+    </>
+  );
+}
 
 /** AskAgain sends the user's question again, while its failed answer is the chat's last message. */
 function AskAgain({ conversation, question, answer }: { conversation: number; question: number; answer: number }) {
@@ -268,6 +284,8 @@ function useWhole(conversation_id: number, seq: number, begins: string, seen?: s
 
 interface AnswerProps {
   text: string;
+  /** A stream has its own tool calls, which are newer than those of its receipt. */
+  isStreaming?: boolean;
   children?: ComponentChildren;
 }
 
@@ -286,7 +304,7 @@ const none = [] as const;
  * Text renders an answer's body. `receipt` is undefined while loading, and null if unavailable to this
  * user.
  */
-function Text({ text, receipt, children }: AnswerProps & { receipt: AnswerReceipt | null | undefined }) {
+function Text({ text, receipt, isStreaming, children }: AnswerProps & { receipt: AnswerReceipt | null | undefined }) {
   const blocks = useMemo(() => parseAnswer(text), [text]);
   const cited = useMemo(() => citationsIn(blocks), [blocks]);
   return (
@@ -297,6 +315,7 @@ function Text({ text, receipt, children }: AnswerProps & { receipt: AnswerReceip
           <Prose blocks={blocks} sources={receipt === undefined ? undefined : (receipt?.sources ?? none)} />
         </div>
       )}
+      {!isStreaming && <ToolCalls calls={receipt?.tool_calls} />}
       {children}
       {receipt && (
         <div aria-live="off">
@@ -338,7 +357,7 @@ function FinishNotice({ ending, askedOf }: { ending: FinishReason; askedOf?: str
       <Icon name={ending === 'STOPPED' ? 'pause' : ending === 'WITHDRAWN' ? 'lock' : 'warn'} small />
       <span>
         {strings.endings[ending]}{' '}
-        {askedOf && ending === 'REFUSED' && (
+        {askedOf && ending === 'REFUSED' && mayMessage(askedOf) && (
           <a href={toAsk(askedOf)} tabIndex={-1}>
             {strings.askAlone}
           </a>

@@ -5,6 +5,7 @@ import { closeSheet } from '../../ui/sheet.tsx';
 import { navigate, toAsk } from '../../route.ts';
 import { lastSeq } from '@kith/sdk/log';
 import { enqueue, lastError } from '../../store/outbox.ts';
+import { mayMessage } from '../../store/directs.ts';
 import { log } from '../../store/state.ts';
 import { scheduleSync } from '../../store/sync.ts';
 import { assistantForScope } from '../../store/assistants.ts';
@@ -22,7 +23,8 @@ export async function askAbout(grant: GrantScope, question: string) {
   asking = true;
   try {
     const { assistants = [], agreed } = await call('Assistants.List', {});
-    const assistant = assistantForScope(grant.scope, assistants)?.user_id;
+    const offered = assistants.filter((a) => mayMessage(a.user_id!));
+    const assistant = assistantForScope(grant.scope, offered)?.user_id;
     if (!assistant) return navigate(toAsk());
     if (!agreed) return (await import('./consent.tsx')).askConsent(() => void askAbout(grant, question));
     const conversation_id = await openAssistantChat(assistant);

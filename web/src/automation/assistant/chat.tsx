@@ -4,7 +4,7 @@
 import { useEffect } from 'preact/hooks';
 import { connected } from '../../api/socket.ts';
 import type { AssistantItem } from '@kith/sdk/types';
-import { directWith } from '../../store/directs.ts';
+import { directWith, mayMessage } from '../../store/directs.ts';
 import { markUnread } from '../../store/chat-settings.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
@@ -25,7 +25,7 @@ import { openAssistantChat } from './ask.ts';
 import { Stop } from './answers.tsx';
 import { Consent, askConsent, modelLocation } from './consent.tsx';
 import { GrantList, useGrants } from './grants.tsx';
-import { streamingAnswers } from './streaming.ts';
+import { streamsIn } from '../../messaging/messages/streams.tsx';
 import { assistant, catalog } from '../../store/assistants.ts';
 import { openPerson } from '../../slots/people.ts';
 import { answersModule } from './entry.tsx';
@@ -39,13 +39,14 @@ export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: s
   const [a, d] = [assistant(id), directWith(id)];
   const name = a?.name ?? nameOf(person(id));
   const agreed = catalog.value?.agreed;
+  const mayChat = mayMessage(id);
   useEffect(() => {
     if (d) markUnread(d, false);
-    else if (a && agreed && connected.value)
+    else if (a && agreed && mayChat && connected.value)
       openAssistantChat(id).catch((error: Error) => {
         lastError.value = error.message;
       });
-  }, [Boolean(a), Boolean(d), agreed, connected.value]);
+  }, [Boolean(a), Boolean(d), agreed, mayChat, connected.value]);
   const conversation = d?.conversation_id ?? 0;
   const begun =
     d && (d.state?.last || log(conversation).value.rows.some(isMessage) || pendingMessages(conversation).length > 0);
@@ -86,13 +87,15 @@ export function AssistantChat({ id, seq, up }: { id: string; seq?: number; up: s
           <History dialog={d} seq={seq} />
         ) : (
           <div class="scroll greeting" tabIndex={0}>
-            {a && !begun && <Welcome assistant={a} />}
+            {a && !begun && mayChat && <Welcome assistant={a} />}
           </div>
         )}
         {chosen ? (
           <SelectionBar dialog={d!} messages={chosen} />
         ) : !catalog.value ? null : !a ? (
           <p class="closed small soft">{strings.gone}</p>
+        ) : !mayChat ? (
+          <p class="closed small soft">{strings.cannotStart}</p>
         ) : agreed ? (
           d && <QuestionComposer dialog={d} />
         ) : (
@@ -168,6 +171,7 @@ function Welcome({ assistant: a }: { assistant: AssistantItem }) {
 function QuestionComposer({ dialog: d }: { dialog: Dialog }) {
   const conversation = d.conversation_id!;
   const left = catalog.value?.questions_left ?? 0;
+  const stoppable = streamsIn(conversation).value.flatMap((stream) => (stream.canStop ? stream.id : []));
   /** Long text cannot be split as in other chats, because each part would become a separate question. */
   const long = (draftIn(conversation).text?.length ?? 0) > maxTextLength;
   return (
@@ -184,7 +188,7 @@ function QuestionComposer({ dialog: d }: { dialog: Dialog }) {
         asks={{
           hint: strings.askHint,
           held: long,
-          stop: streamingAnswers(conversation).value.length > 0 && <Stop conversation={conversation} />,
+          stop: stoppable.length > 0 && <Stop conversation={conversation} questions={stoppable} />,
         }}
       />
     </>

@@ -9,7 +9,7 @@ import { randomId } from '../../api/session.ts';
 import { t } from '../../i18n/index.ts';
 import { assistants, catalog, purpose } from '../../store/assistants.ts';
 import { confirmTransfer } from '../../slots/cross-border.ts';
-import { useReviewers } from '../../store/reviewers.ts';
+import { useReviewers, useToolServers } from '../../store/reviewers.ts';
 import { strings } from './strings.ts';
 import { useAction } from '../../store/action.ts';
 
@@ -37,6 +37,7 @@ export const modelLocation = (a: AssistantItem) =>
 export function Consent({ done, cancel }: { done?: () => void; cancel?: () => void }) {
   const { busy, error, handler } = useAction();
   const reviewers = useReviewers();
+  const toolServers = useToolServers();
   const agree = handler(async () => {
     const { consents } = await call('Consents.List', {});
     const consent = consents?.find((c) => c.purpose === purpose);
@@ -65,6 +66,12 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
           <Icon name="chats" />
           <span>{strings.whatItGets}</span>
         </li>
+        {toolServers && (
+          <li>
+            <Icon name="share" />
+            <span>{strings.toolsGet(toolServers)}</span>
+          </li>
+        )}
         <li>
           <Icon name="lock" />
           <span>{strings.neverGets}</span>
@@ -92,7 +99,9 @@ export function Consent({ done, cancel }: { done?: () => void; cancel?: () => vo
         )}
         <button
           class="button main"
-          disabled={busy || !connected.value || !assistants().length || reviewers === undefined}
+          disabled={
+            busy || !connected.value || !assistants().length || reviewers === undefined || toolServers === undefined
+          }
           onClick={() => void agree()}
         >
           {strings.agree}

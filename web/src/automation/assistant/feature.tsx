@@ -1,5 +1,6 @@
 // The Ask section, chats with assistants, and their answers in other chats.
 
+import type { Message } from '@kith/sdk/log';
 import type { VNode } from 'preact';
 import { NavTab } from '../../components/nav-tab.tsx';
 import { t } from '../../i18n/index.ts';
@@ -7,19 +8,19 @@ import { withStrings } from '../../i18n/strings.ts';
 import { toAsk } from '../../route.ts';
 import { assistantQuestions } from '../../slots/catch-up.ts';
 import { chatListButtons } from '../../slots/chat-list.ts';
-import { lastRows } from '../../slots/chat.ts';
+import { lastRows, streamRows } from '../../slots/chat.ts';
 import { addMemberRows } from '../../slots/details.ts';
 import { generatedContents } from '../../slots/message.ts';
 import { automatedProfileRows } from '../../slots/people.ts';
 import { privacyRuleUsers, settingsPages } from '../../slots/settings.ts';
 import { chatScreens, screens, tabs } from '../../slots/shell.ts';
 import { assistants, catalog } from '../../store/assistants.ts';
-import { isAssistant } from '../../store/dialog.ts';
+import { isAssistant, type Dialog } from '../../store/dialog.ts';
 import { hasAskTab } from '../../store/features.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { openSheet } from '../../ui/sheet.tsx';
-import { Answers, answersModule } from './entry.tsx';
+import { addressedAssistant, answersModule } from './entry.tsx';
 import { labels } from './labels.ts';
 
 const loadGroup = () => withStrings(import('./group.tsx'));
@@ -70,7 +71,18 @@ generatedContents.add((conversation, message) => {
   return Generated && <Generated conversation={conversation} message={message} />;
 });
 
-lastRows.add((dialog, rows) => <Answers dialog={dialog} rows={rows} />);
+streamRows.add((dialog, stream) => {
+  const Row = answersModule()?.StreamRow;
+  return Row && <Row dialog={dialog} stream={stream} />;
+});
+
+// A component of its own keeps each keystroke from rendering the messages.
+function DraftNotice({ dialog, rows }: { dialog: Dialog; rows: readonly Message[] }): VNode | null {
+  const id = addressedAssistant(dialog.conversation_id!, rows);
+  return id ? <Lazy load={loadGroup} name="MentionNotice" props={{ dialog, id }} quiet /> : null;
+}
+
+lastRows.add((dialog, rows) => !dialog.peer && <DraftNotice dialog={dialog} rows={rows} />);
 
 automatedProfileRows.add(
   (id) => isAssistant(id) && <Lazy load={loadGroup} name="AssistantDetails" props={{ id }} quiet />,

@@ -19,6 +19,7 @@ import type { SyncEvent } from '../../store/sync.ts';
 import { formatShortTime, t } from '../../i18n/index.ts';
 import { useQuery } from '../../store/queries.ts';
 import { toSource } from './prose.tsx';
+import { ToolCalls, wasSent } from './tool-calls.tsx';
 import { strings } from './strings.ts';
 
 /**
@@ -51,16 +52,22 @@ export const useReceipt = (conversation_id: number, question: number, seq: numbe
 /** The number of sources to show at a time. Each source costs one request. */
 const quoted = 12;
 
-const stayed = (r: AnswerReceipt) => r.local && !r.reviewers;
+const stayed = (r: AnswerReceipt) => r.local && !r.reviewers && !r.tool_calls?.some(wasSent);
 
 /**
  * destinationLabel describes who received the data. A moderation service may have received the question even if no
  * model did.
  */
-const destinationLabel = ({ fields, local, provider = '', reviewers }: AnswerReceipt) =>
-  [fields && (local ? strings.stayed : strings.wentTo(provider)), reviewers && strings.checkedBy(reviewers.join(', '))]
+function destinationLabel({ fields, local, provider = '', reviewers, tool_calls = [] }: AnswerReceipt): string {
+  const toolServers = [...new Set(tool_calls.filter(wasSent).map((c) => c.recipient))].join(', ');
+  return [
+    fields && (local ? strings.stayed : strings.wentTo(provider)),
+    reviewers && strings.checkedBy(reviewers.join(', ')),
+    toolServers && strings.usedTools(toolServers),
+  ]
     .filter(Boolean)
     .join(' ');
+}
 
 /** Receipt renders the cited sources and a one-line summary of data use below an answer. */
 export function Receipt({ receipt, cited }: { receipt: AnswerReceipt; cited: readonly number[] }) {
@@ -195,6 +202,8 @@ function ReceiptDetails({ receipt }: { receipt: AnswerReceipt }) {
             )}
           </ul>
         )}
+        {receipt.tool_calls && <h3>{strings.tools}</h3>}
+        <ToolCalls calls={receipt.tool_calls} showsArguments />
         {named.length > 0 && (
           <ol class="sources" aria-label={strings.sources}>
             {named.slice(0, shown.value).map((n) => (

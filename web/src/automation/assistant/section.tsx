@@ -1,7 +1,7 @@
 // The Ask section: the catch-up overview and the assistants. If the server has no assistants, only the
 // overview is shown.
 
-import { directWith } from '../../store/directs.ts';
+import { directWith, mayMessage } from '../../store/directs.ts';
 import { rovingTabIndex } from '../../ui/keyboard.ts';
 import { PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
@@ -19,7 +19,8 @@ const overview = 'overview';
 export function AskSection() {
   const who = route.value.at === 'ask' ? route.value.who : '';
   const talks = isAssistant(who);
-  const listed = assistants().length > 0;
+  const offered = assistants().filter((a) => mayMessage(a.user_id!));
+  const listed = offered.length > 0;
   return (
     <>
       {listed && (
@@ -44,7 +45,7 @@ export function AskSection() {
               </a>
             </li>
             <li class="list-heading">{strings.assistants}</li>
-            {assistants().map((a) => (
+            {offered.map((a) => (
               <Row
                 key={a.user_id}
                 id={a.user_id!}

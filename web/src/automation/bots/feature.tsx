@@ -1,7 +1,7 @@
 // Bots: their buttons, commands, invoices and profiles, and the user's own bots.
 
 import { withStrings } from '../../i18n/strings.ts';
-import { composerButtons, composerReplacements, firstSteps, lastRows } from '../../slots/chat.ts';
+import { composerButtons, composerReplacements, firstSteps } from '../../slots/chat.ts';
 import { adminConfirmations } from '../../slots/details.ts';
 import { commandHandlers, messageButtons, messageContents } from '../../slots/message.ts';
 import { automatedProfileRows, botLinkScreens } from '../../slots/people.ts';
@@ -23,13 +23,6 @@ composerReplacements.add(
 );
 
 botLinkScreens.add((id, parameter) => <Lazy load={loadStart} name="BotDeepLink" props={{ id, parameter }} />);
-
-lastRows.add(
-  (dialog, rows) =>
-    isBot(dialog.peer) && (
-      <Lazy load={() => withStrings(import('./draft.tsx'))} name="BotDraft" props={{ dialog, rows }} quiet />
-    ),
-);
 
 composerButtons.add(
   (dialog, field) =>

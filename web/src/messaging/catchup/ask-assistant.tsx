@@ -1,7 +1,8 @@
 // Buttons that share the displayed content with an assistant for a single question.
 
 import { assistantQuestions, type GrantScope } from '../../slots/catch-up.ts';
-import { assistantForScope } from '../../store/assistants.ts';
+import { assistantForScope, assistants } from '../../store/assistants.ts';
+import { mayMessage } from '../../store/directs.ts';
 import { Icon } from '../../ui/icons.tsx';
 import { strings } from './strings.ts';
 
@@ -12,7 +13,8 @@ interface Props {
 }
 
 export function AskAssistant({ about, question, label }: Props) {
-  const assistant = assistantForScope(about.scope);
+  const offered = assistants().filter((a) => mayMessage(a.user_id!));
+  const assistant = assistantForScope(about.scope, offered);
   if (!assistant || !assistantQuestions.isFilled) return null;
   return (
     <button class="button little ask-assistant" onClick={() => void assistantQuestions.first(about, question)}>

@@ -69,6 +69,12 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
       >
         <ol class="log" data-protected={d.info?.protected || undefined}>
           <MessageGroups dialog={d} rows={rows} activity={activity} unsent={unsent} fresh={view.fresh} />
+          <Lazy
+            load={() => import('./streams.tsx')}
+            name="Streams"
+            props={{ dialog: d, isShown: view.atNow() }}
+            quiet
+          />
           {view.atNow() && lastRows.render(d, rows)}
         </ol>
       </div>

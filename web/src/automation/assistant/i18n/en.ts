@@ -13,6 +13,7 @@ export const en = {
   afresh: 'Clear chat',
   afreshAsk: 'Clear this chat?',
   afreshDescription: 'All questions and answers here will be deleted, and the assistant will forget them.',
+  cannotStart: 'You can’t start a chat with this assistant',
   gone: 'This assistant is no longer available',
   tooLong: (max: number) => `Questions can be up to ${formatDecimal(max)} characters`,
   fewLeft: plural('en', { one: '# question left today', other: '# questions left today' }),
@@ -27,6 +28,8 @@ export const en = {
   policy: 'Privacy policy',
   whatItGets:
     'The AI model receives your question, your earlier messages with it, whether you’re under 18, and anything you share or reply to. Messages include their time, the chat’s name, and the first word of the names of senders and mentioned people.',
+  toolsGet: (names: string) =>
+    `Assistants can use tools from: ${names}. A tool receives what the assistant sends it, your user ID, and the chat’s IDs and type. You’re asked first, unless the tool says it only reads data.`,
   neverGets:
     'Apart from your question, it never receives protected or disappearing messages, profiles, or messages from people who opted out.',
   reviewed: (names: string) => `Questions and answers are also sent to ${names} to be checked for harmful content.`,
@@ -39,6 +42,24 @@ export const en = {
   seeWhat: 'Review and agree',
 
   // Answers
+  thinking: 'Thinking…',
+  unfinished: 'This answer wasn’t finished.',
+  mayHaveActed:
+    'This answer wasn’t finished, but the allowed action may have run. Check its result before asking again.',
+  tools: 'Tools',
+  toolStates: {
+    WAITING: 'Waiting for approval',
+    RUNNING: 'Running…',
+    DONE: 'Done',
+    FAILED: 'Failed',
+    DECLINED: 'Declined',
+    EXPIRED: 'Not approved in time',
+    INTERRUPTED: 'No result, but may have run',
+  },
+  toolGets: (name: string) =>
+    `If you allow this, “${name}” receives the details above, your user ID and this chat’s IDs and type.`,
+  usedTools: (names: string) => `Used tools from: ${names}.`,
+  decline: 'Decline',
   isAnswering: (name: string) => `${name} is answering`,
   stop: 'Stop',
   reasoning: 'Reasoning',
@@ -91,6 +112,7 @@ export const en = {
     TAGS: 'Interests',
     AREA: 'Approximate location',
     RECOMMENDATIONS: 'Recommendations',
+    TOOL_RESULTS: 'Tool results',
     IS_MINOR: 'Under-18 status',
   },
 

@@ -11,6 +11,7 @@ export const zh: Strings = {
   afresh: '清空对话',
   afreshAsk: '清空对话？',
   afreshDescription: '这段对话的所有问题和回答都会被删除，助手也不再记得它们。',
+  cannotStart: '你无法与此助手发起聊天',
   gone: '该助手已下线',
   tooLong: (max) => `一个问题最多 ${formatDecimal(max)} 个字符`,
   fewLeft: chinese('今天还可以提 # 个问题'),
@@ -24,6 +25,8 @@ export const zh: Strings = {
   policy: '隐私政策',
   whatItGets:
     '模型会收到你的问题、历史对话、你是否未满 18 岁，以及你授权或回复的内容。消息会附带时间、聊天名称，以及发送者和被提及者的名字（第一个空格之前的部分；不含空格的名字会完整发送）。',
+  toolsGet: (names) =>
+    `助手可使用 ${names} 的工具。工具会收到助手发送的内容、你的用户 ID 以及聊天的 ID 和类型。除非工具声明只读取数据，否则会先征求你的同意。`,
   neverGets: '除问题本身外，模型不会收到个人资料、受保护消息、限时消息及发送者未授权的消息。',
   reviewed: (names) => `问题和回答还会发送给 ${names} 进行内容审核。`,
   recorded: (n) => `提问时间和所用数据类别会保留 ${n} 天。未经你另行同意，不会记录问答内容。`,
@@ -33,6 +36,22 @@ export const zh: Strings = {
   agreeFirst: (name) => `你同意之后，${name} 才会回答。`,
   seeWhat: '阅读并同意',
 
+  thinking: '正在思考…',
+  unfinished: '回答未完成。',
+  mayHaveActed: '回答未完成，但已允许的操作可能已执行。请先确认结果，再重新提问。',
+  tools: '工具',
+  toolStates: {
+    WAITING: '等待允许',
+    RUNNING: '执行中…',
+    DONE: '已完成',
+    FAILED: '失败',
+    DECLINED: '已拒绝',
+    EXPIRED: '未及时允许',
+    INTERRUPTED: '没有结果，但可能已执行',
+  },
+  toolGets: (name) => `允许后，${name} 将收到以上内容、你的用户 ID 以及此聊天的 ID 和类型。`,
+  usedTools: (names) => `已使用 ${names} 的工具。`,
+  decline: '拒绝',
   isAnswering: (name) => `${name} 正在回答`,
   stop: '停止',
   reasoning: '思考过程',
@@ -83,6 +102,7 @@ export const zh: Strings = {
     TAGS: '兴趣',
     AREA: '大致位置',
     RECOMMENDATIONS: '推荐',
+    TOOL_RESULTS: '工具结果',
     IS_MINOR: '未成年人身份',
   },
 

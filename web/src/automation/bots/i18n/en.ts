@@ -2,7 +2,6 @@
 
 export const en = {
   noAnswer: 'The bot isn’t responding.',
-  thinking: 'Thinking…',
   joinFirst: 'Join this chat to use its buttons.',
   buttons: 'Bot buttons',
   commands: 'Bot commands',

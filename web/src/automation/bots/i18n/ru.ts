@@ -2,7 +2,6 @@ import type { Strings } from './en.ts';
 
 export const ru: Strings = {
   noAnswer: 'Бот не отвечает.',
-  thinking: 'Думает…',
   joinFirst: 'Вступите в чат, чтобы пользоваться кнопками.',
   buttons: 'Кнопки бота',
   commands: 'Команды бота',

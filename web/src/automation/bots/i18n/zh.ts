@@ -2,7 +2,6 @@ import type { Strings } from './en.ts';
 
 export const zh: Strings = {
   noAnswer: '机器人没有响应。',
-  thinking: '正在思考…',
   joinFirst: '加入此聊天后才能使用按钮。',
   buttons: '机器人按钮',
   commands: '机器人命令',

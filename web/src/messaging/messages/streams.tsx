@@ -1,0 +1,37 @@
+// The messages that are being streamed in the open chat or thread.
+
+import { watchStreams, type Stream } from '@kith/sdk/streams';
+import { Fragment, type VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
+import { kith } from '../../api/client.ts';
+import { streamRows } from '../../slots/chat.ts';
+import type { Dialog } from '../../store/dialog.ts';
+import { perConversation } from '../../store/per-conversation.ts';
+import { isThread } from '../../store/threads.ts';
+
+/** streamsIn returns a conversation's streams. It is empty unless `Streams` is mounted. */
+export const streamsIn = perConversation<readonly Stream[]>([]);
+
+/** Streams follows a conversation's streams, and renders them while the end of the history is shown. */
+export function Streams({ dialog: d, isShown }: { dialog: Dialog; isShown: boolean }): VNode {
+  const conversation = d.conversation_id!;
+  useEffect(() => {
+    const list = watchStreams(kith.core, conversation, isThread(d));
+    const unsubscribe = list.streams.subscribe((streams) => {
+      streamsIn(conversation).value = streams;
+    });
+    return () => {
+      unsubscribe();
+      list.close();
+      streamsIn(conversation).value = [];
+    };
+  }, [conversation]);
+  const shown = isShown ? streamsIn(conversation).value : [];
+  return (
+    <>
+      {shown.map((stream) => (
+        <Fragment key={stream.id}>{streamRows.first(d, stream)}</Fragment>
+      ))}
+    </>
+  );
+}
