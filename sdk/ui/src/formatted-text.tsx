@@ -9,7 +9,7 @@ import type { Theme } from './theme.js';
 /** OpenLink receives a link's URL, and the text that is shown for it. */
 export type OpenLink = (url: string, text: string) => void;
 
-const monospace = { fontFamily: Platform.select({ ios: 'Menlo', default: 'monospace' }) };
+export const monospace = { fontFamily: Platform.select({ ios: 'Menlo', default: 'monospace' }) };
 
 function styleOf(type: string, theme: Theme): TextStyle | undefined {
   const mention = { color: theme.accentText, fontWeight: '600' } as const;

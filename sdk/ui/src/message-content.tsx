@@ -1,11 +1,12 @@
 // What a bubble contains: text, photos, a file, or a label for any other content.
 
-import { textOf, type Message } from '@kith/sdk';
+import { textOf, type KithError, type Message } from '@kith/sdk';
 import { useKith, useSignal } from '@kith/sdk/react';
 import type { FilePlace, Image as ImageContent } from '@kith/sdk/types';
+import { useState, type ReactNode } from 'react';
 import { Image, Pressable, StyleSheet, View } from 'react-native';
 import { useSettings } from './context.js';
-import { Label, styles as common } from './controls.js';
+import { Label, styles as common, TextButton } from './controls.js';
 import { useImageUrl } from './files.js';
 import { formatBytes, typeName } from './format.js';
 import { FormattedText, type OpenLink } from './formatted-text.js';
@@ -27,10 +28,45 @@ interface ContentProps {
 export function MessageContent(props: ContentProps) {
   const { message, onOpenLink } = props;
   const text = textOf(message.content);
+  const { generated, forwarded } = message.event?.body ?? {};
+  if (generated?.more && !forwarded) return <LongAnswer {...props} />;
   return (
     <>
       <Attachment {...props} />
       {text.text ? <FormattedText value={text} onOpenLink={onOpenLink} /> : null}
+    </>
+  );
+}
+
+/** LongAnswer shows the beginning of a generated text that did not fit in its message, and loads the rest on request. */
+function LongAnswer({ chatId, message, onOpenLink }: ContentProps): ReactNode {
+  const kith = useKith();
+  const { theme, strings } = useSettings();
+  const [whole, setWhole] = useState<string>();
+  const [error, setError] = useState<KithError>();
+  async function load(): Promise<void> {
+    setError(undefined);
+    let text = '';
+    for (let more = true; more;) {
+      const page = await kith.call('Assistants.Text', {
+        conversation_id: chatId,
+        seq: message.seq,
+        offset: text.length,
+      });
+      text = text.slice(0, page.offset ?? 0) + (page.text ?? '');
+      more = Boolean(page.more && page.text);
+    }
+    setWhole(text);
+  }
+  return (
+    <>
+      <FormattedText value={{ text: whole ?? message.text }} onOpenLink={onOpenLink} />
+      {!whole && <TextButton label={strings.showFullAnswer} onPress={() => load().catch(setError)} />}
+      {error && (
+        <Label small role="alert" color={theme.danger}>
+          {strings.error(error)}
+        </Label>
+      )}
     </>
   );
 }

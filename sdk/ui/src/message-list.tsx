@@ -9,6 +9,7 @@ import { IconButton, Notice, Placeholder, styles as common } from './controls.js
 import { isSameDay, previewOf, useAuthorName } from './format.js';
 import { useMessageActions, type MessageCallbacks } from './message-actions.js';
 import { MessageRow, type RenderMessage } from './message-row.js';
+import { Streams } from './streams.js';
 import { useUnread } from './unread.js';
 
 export interface MessageListProps extends MessageCallbacks {
@@ -140,6 +141,9 @@ function List({ chatId, renderMessage, isFocused = true, ...callbacks }: Message
       .finally(() => setLoadingOlder(false));
   }
 
+  const showsAuthors = !chat?.peer && chat?.dialog.info?.type !== 'CHANNEL';
+  const streams = <Streams chatId={chatId} showsAuthors={showsAuthors} onOpenLink={handlers.openLink} />;
+
   // The list recycles rows. The key keeps one message's state, such as an open spoiler, from reaching another.
   const renderItem = ({ item, index }: ListRenderItemInfo<Message>) => (
     <MessageRow
@@ -151,7 +155,7 @@ function List({ chatId, renderMessage, isFocused = true, ...callbacks }: Message
       startsUnread={index === unread.index}
       startsGroup={!continuesGroup(messages[index - 1], item)}
       endsGroup={!continuesGroup(item, messages[index + 1])}
-      showsAuthors={!chat?.peer && chat?.dialog.info?.type !== 'CHANNEL'}
+      showsAuthors={showsAuthors}
       showsPhotos={!isRequest}
       handlers={handlers}
       renderMessage={renderMessage}
@@ -169,6 +173,7 @@ function List({ chatId, renderMessage, isFocused = true, ...callbacks }: Message
           aria-label={strings.messages}
           data={messages}
           CellRendererComponent={ListCell}
+          ListFooterComponent={streams}
           keyExtractor={keyOf}
           renderItem={renderItem}
           maintainVisibleContentPosition={keepPosition}
@@ -183,7 +188,10 @@ function List({ chatId, renderMessage, isFocused = true, ...callbacks }: Message
           contentContainerStyle={styles.content}
         />
       ) : (
-        <Placeholder text={isEmpty ? strings.noMessages : strings.loading} />
+        <>
+          <Placeholder text={isEmpty ? strings.noMessages : strings.loading} />
+          {streams}
+        </>
       )}
       {!isAtEnd && (
         <View style={styles.toEnd}>

@@ -38,7 +38,7 @@ interface RowProps {
   renderMessage?: RenderMessage;
 }
 
-const avatarSize = 30;
+export const avatarSize = 30;
 
 export const MessageRow = memo(function MessageRow(props: RowProps) {
   const { chatId, message, thread, startsDay, startsGroup, endsGroup, showsAuthors, handlers } = props;
@@ -177,7 +177,13 @@ const receiptIcons = { pending: 'clock', sent: 'check', delivered: 'doubleCheck'
 function Details({ message, author, onPress }: { message: Message; author: string; onPress(): void }) {
   const { theme, strings, locale } = useSettings();
   const receipt = message.status === 'pending' ? 'pending' : message.receipt;
-  const marks = [message.imported && strings.imported, message.event?.body.edited_at && strings.edited];
+  const { generated } = message.event?.body ?? {};
+  const isByModel = generated && !generated.notice && !generated.agent;
+  const marks = [
+    isByModel && strings.generated,
+    message.imported && strings.imported,
+    message.event?.body.edited_at && strings.edited,
+  ];
   const text = [...marks, formatTime(message.at, locale)].filter(Boolean).join(' · ');
   const label = [author, text, receipt && strings.receipts[receipt], strings.messageActions].filter(Boolean).join(', ');
   return (
@@ -208,7 +214,7 @@ function Failure({ message: { id, error } }: { message: Message }) {
   );
 }
 
-const styles = StyleSheet.create({
+export const styles = StyleSheet.create({
   row: { paddingHorizontal: 10, paddingTop: 2 },
   firstRow: { paddingHorizontal: 10, paddingTop: 10 },
   day: { textAlign: 'center', fontWeight: '600', paddingTop: 4, paddingBottom: 12 },

@@ -49,6 +49,23 @@ export const defaultStrings = {
   openLink: 'Open this link?',
   open: 'Open',
 
+  generated: 'AI-generated',
+  thinking: 'Thinking…',
+  stop: 'Stop',
+  showFullAnswer: 'Show full answer',
+  allow: 'Allow',
+  toolReceives: (name: string) =>
+    `If you allow this, “${name}” receives the details above, your user ID and this chat’s IDs and type.`,
+  toolStates: {
+    WAITING: 'Waiting for approval',
+    RUNNING: 'Running…',
+    DONE: 'Done',
+    FAILED: 'Failed',
+    DECLINED: 'Declined',
+    EXPIRED: 'Not approved in time',
+    INTERRUPTED: 'No result, but may have run',
+  } as Record<string, string>,
+
   contentTypes: {
     image: 'Photo',
     album: 'Photos',

@@ -7,6 +7,8 @@ import { passTime } from '../../../web/test/fake-clock.mjs';
 import { launch, shared, until, which } from '../../../web/test/fixture.mjs';
 import { sampleImage, upload } from '../../../web/test/samples.mjs';
 import { Server } from '../../../web/test/server.mjs';
+import { FakeModel } from '../../../web/test/fake-model.mjs';
+import { serveTools, streamAs } from '../../../web/test/streams-fixture.mjs';
 import { AppUser, serveApp } from './fixture.mjs';
 
 let site;
@@ -528,4 +530,35 @@ appTest('among 10,000 messages, a new one renders only its row and its neighbor'
   await app.sees('New');
   assert.deepEqual(await takeRendered(), ['Neighbor', 'New']);
   await until(true, async () => (await app.text('New').boundingBox()).y < (await app.field.boundingBox()).y);
+});
+
+appTest('a streamed message can be stopped, is labeled, and shows its whole text', async (fixture) => {
+  const { app, bob, chat } = await openChat(fixture);
+  const result = streamAs(bob, chat, `<b>Once</b> ${'upon '.repeat(900)}the end`);
+  await app.sees(/^<b>Once<\/b>.*the end/);
+  await app.presses('Stop');
+  assert.deepEqual(await result, { outcome: 'ended' });
+  await app.sees(/^AI-generated · /);
+  assert.equal(await app.text(/the end/).count(), 0);
+  await app.presses('Show full answer');
+  await app.sees(/the end/);
+});
+
+appTest('the asker allows a tool call', async (fixture, t) => {
+  const model = (fixture.model = await FakeModel.start());
+  const { calls, settings } = await serveTools(t);
+  settings.push(`origins=${site.origin}`, `assistants.sage.url=${model.url}`, 'assistants.sage.model=tern');
+  fixture.server = await Server.start(...settings);
+  const ann = await fixture.apiUser('Ann');
+  await ann.call('Consents.Give', { purpose: 'assistants', version: 1 });
+  await ann.says((await ann.call('Directs.Open', { user_id: 'assistant~sage' })).conversation_id, 'Cancel it');
+  const app = await AppUser.open(site.origin, ann);
+  await app.presses(/Cancel it/);
+  (await model.asked()).calls('cancel', { day: 'tue' });
+  await app.sees('{"day":"tue"}');
+  await app.checkScreen('tool-call');
+  await app.presses('Allow');
+  (await model.asked()).ends('Canceled.');
+  await app.sees('Canceled.');
+  assert.deepEqual(calls, [{ day: 'tue' }]);
 });
