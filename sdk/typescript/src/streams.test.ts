@@ -140,3 +140,11 @@ test('closed timelines, encrypted chats, tribes and pages make no request', asyn
     expect(requests).toEqual([]);
   }
 });
+
+test('a late chunk of an earlier attempt is ignored', async () => {
+  const { open, texts, emit, drain } = setUp();
+  open.set(5, { attempt: 900, text: 'New' });
+  await drain();
+  emit('AnswerChunk', { question: 5, attempt: 3, offset: 3, text: ' old' });
+  expect(texts()).toEqual(['New']);
+});
