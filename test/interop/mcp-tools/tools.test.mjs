@@ -41,7 +41,10 @@ describe('the reference MCP server', { timeout: 120_000 }, () => {
   before(async () => {
     const settings = [`url=${await serveTools()}`, 'insecure_http=true', 'insecure_private_addresses=true'];
     const section = 'tenants.demo.mcp_servers.everything.';
-    server = await Server.townWithDefaults('dev', settings.map((setting) => section + setting));
+    server = await Server.townWithDefaults(
+      'dev',
+      settings.map((setting) => section + setting),
+    );
     token = server.token('ann', 'interop');
     await server.call(token, 'Consents.Give', { purpose: 'assistants', version: 1 });
     chat = (await server.call(token, 'Directs.Open', { user_id: 'assistant~echo' })).conversation_id;
