@@ -52,6 +52,7 @@ import './meetups.test.mjs';
 import './feed.test.mjs';
 import './assistant.test.mjs';
 import './agents.test.mjs';
+import './streams.test.mjs';
 import './messaging.test.mjs';
 import './formatting.test.mjs';
 import './update.test.mjs';
