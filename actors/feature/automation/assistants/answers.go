@@ -192,6 +192,9 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending, lastPiece s
 		shown = fallbackText(label.Ending)
 		label.More = false
 	}
+	if label.Notice && keepsText(ending) && slices.ContainsFunc(receipts.Edit(tx, pb.AnswerReceiptKey{Seq: question}).ToolCalls, wasAllowed) {
+		shown = "The assistant did not finish. The action that you confirmed may have been carried out, so check before you ask again."
+	}
 	message := &pb.MessageSent{Content: pb.TextContent(shown), ReplyTo: question, Generated: label}
 	if conversation.AllMayRead(tx, question) {
 		message.Replied = asked.Body.(*pb.MessageSent)

@@ -4745,7 +4745,7 @@ extension API {
 
     /// DialogState is the state of a conversation for one member.
     public struct DialogState: Codable, Equatable, Sendable {
-        /// The last message that the member may see.
+        /// The last message that the member may see. It is revoked only if the latest 100 all are.
         @Indirect public var last: Event?
         /// Number of unread messages; 9,999 means 9,999 or more.
         public var unread: Int
@@ -13984,7 +13984,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "db141541b20ab121"
+    static let schemaVersion = "43cc0c93bdfa27bc"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {

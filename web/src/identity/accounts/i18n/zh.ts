@@ -113,7 +113,8 @@ export const zh: Strings = {
   newPasskey: '新的通行密钥',
   passkeyDescription: '用面容、指纹或 PIN 登录',
   passwordSaved: '密码已保存',
-  othersStay: '已连接的 AI 智能体（如有）均已断开。其他设备仍处于登录状态。如果其中可能有别人的设备，请让它们退出登录。',
+  othersStay:
+    '已连接的 AI 智能体（如有）均已断开。其他设备仍处于登录状态。如果其中可能有别人的设备，请让它们退出登录。',
   passwordDescription: '至少八个字符。几个词语好记又难猜。',
   addressDescription: '仅用于接收验证码，其他人看不到。',
   enterOnly: { MAIL: '请输入邮箱地址', PHONE: '请输入以 + 和国家代码开头的手机号' },
