@@ -173,7 +173,7 @@ type DescribeAgentResponse struct {
 	RedirectHost  string `protobuf:"bytes,2,opt,name=redirect_host,json=redirectHost,proto3" json:"redirect_host,omitempty"`
 	Local         bool   `protobuf:"varint,3,opt,name=local,proto3" json:"local,omitempty"`                             // Whether the code goes to a program on the user's device, which can claim any name.
 	WantsWrite    bool   `protobuf:"varint,4,opt,name=wants_write,json=wantsWrite,proto3" json:"wants_write,omitempty"` // Whether the agent asks to send messages.
-	Ticket        string `protobuf:"bytes,5,opt,name=ticket,proto3" json:"ticket,omitempty"`                            // The value to pass to Approve.
+	Ticket        string `protobuf:"bytes,5,opt,name=ticket,proto3" json:"ticket,omitempty"`                            // The value to pass to Approve. Empty if the request is invalid, and `deny_url` then reports why.
 	DenyUrl       string `protobuf:"bytes,6,opt,name=deny_url,json=denyUrl,proto3" json:"deny_url,omitempty"`           // The URL to open if the user declines.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

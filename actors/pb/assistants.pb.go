@@ -3605,7 +3605,7 @@ type ReadPassagesRequest struct {
 	ForAll         bool                   `protobuf:"varint,6,opt,name=for_all,json=forAll,proto3" json:"for_all,omitempty"`           // If true, returns only messages that all members can read.
 	Grants         []uint64               `protobuf:"varint,7,rep,packed,name=grants,proto3" json:"grants,omitempty"`                  // The question's grant IDs. Earlier answers that used any other grant are omitted.
 	Max            uint32                 `protobuf:"varint,8,opt,name=max,proto3" json:"max,omitempty"`                               // The message limit. Default 300, maximum 500.
-	Comments       bool                   `protobuf:"varint,9,opt,name=comments,proto3" json:"comments,omitempty"`                     // If true, returns the comments in the range instead of the posts.
+	Comments       bool                   `protobuf:"varint,9,opt,name=comments,proto3" json:"comments,omitempty"`                     // If true, returns the comments in the range instead of the posts. With one seq, it pages that thread.
 	BeforeSeq      uint64                 `protobuf:"varint,10,opt,name=before_seq,json=beforeSeq,proto3" json:"before_seq,omitempty"` // If set, returns only messages with lower seqs, and sets `next_before_seq`.
 	Unread         bool                   `protobuf:"varint,11,opt,name=unread,proto3" json:"unread,omitempty"`                        // If true, returns only messages after the caller's read position.
 	unknownFields  protoimpl.UnknownFields
@@ -3722,7 +3722,7 @@ func (x *ReadPassagesRequest) GetUnread() bool {
 type ReadPassagesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`         // The conversation's name. Empty for a direct conversation.
-	Passages      []*Passage             `protobuf:"bytes,2,rep,name=passages,proto3" json:"passages,omitempty"` // Oldest first.
+	Passages      []*Passage             `protobuf:"bytes,2,rep,name=passages,proto3" json:"passages,omitempty"` // Oldest first. With `before_seq`, passages without text follow, one for each thread.
 	LeftOut       uint32                 `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	Partial       bool                   `protobuf:"varint,4,opt,name=partial,proto3" json:"partial,omitempty"`
 	Discussed     bool                   `protobuf:"varint,5,opt,name=discussed,proto3" json:"discussed,omitempty"`                                // Whether the passages are posts that may have comments.

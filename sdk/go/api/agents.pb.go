@@ -77,7 +77,7 @@ type DescribeAgentResponse struct {
 	Local bool `protobuf:"varint,3,opt,name=local,proto3" json:"local,omitempty"`
 	// Whether the agent asks to send messages.
 	WantsWrite bool `protobuf:"varint,4,opt,name=wants_write,json=wantsWrite,proto3" json:"wants_write,omitempty"`
-	// The value to pass to Approve.
+	// The value to pass to Approve. Empty if the request is invalid, and `deny_url` then reports why.
 	Ticket string `protobuf:"bytes,5,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	// The URL to open if the user declines.
 	DenyUrl       string `protobuf:"bytes,6,opt,name=deny_url,json=denyUrl,proto3" json:"deny_url,omitempty"`

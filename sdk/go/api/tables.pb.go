@@ -176,8 +176,8 @@ var AgentsList = Method[ListAgentsRequest, ListAgentsResponse]{MethodInfo{Name: 
 // An agent also loses a chat when the user leaves it.
 var AgentsSetChats = Method[SetAgentChatsRequest, SetAgentChatsResponse]{MethodInfo{Name: "Agents.SetChats"}}
 
-// AgentsDisconnect deletes one of the caller's agents and its grants. Its tokens stop working at once, and its running tool
-// calls fail. Its receipts and the messages that it has sent remain. An unknown ID has no effect.
+// AgentsDisconnect deletes one of the caller's agents and its grants. Its tokens stop working at once, and its running reads
+// fail. Its receipts and the messages that it has sent remain. An unknown ID has no effect.
 var AgentsDisconnect = Method[DisconnectAgentRequest, DisconnectAgentResponse]{MethodInfo{Name: "Agents.Disconnect", Always: true}}
 
 // StreamsStart opens a stream and emits AnswerPending. The caller needs the SEND right. It fails with

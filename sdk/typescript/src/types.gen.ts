@@ -191,8 +191,8 @@ export interface Methods {
    */
   'Agents.SetChats': [SetAgentChatsRequest, SetAgentChatsResponse];
   /**
-   * Disconnect deletes one of the caller's agents and its grants. Its tokens stop working at once, and its running tool
-   * calls fail. Its receipts and the messages that it has sent remain. An unknown ID has no effect.
+   * Disconnect deletes one of the caller's agents and its grants. Its tokens stop working at once, and its running reads
+   * fail. Its receipts and the messages that it has sent remain. An unknown ID has no effect.
    */
   'Agents.Disconnect': [DisconnectAgentRequest, DisconnectAgentResponse];
   /**
@@ -4899,7 +4899,7 @@ export interface DescribeAgentResponse {
   local?: boolean;
   /** Whether the agent asks to send messages. */
   wants_write?: boolean;
-  /** The value to pass to Approve. */
+  /** The value to pass to Approve. Empty if the request is invalid, and `deny_url` then reports why. */
   ticket?: string;
   /** The URL to open if the user declines. */
   deny_url?: string;

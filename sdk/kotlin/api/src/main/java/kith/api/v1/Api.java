@@ -116,7 +116,7 @@ public final class Api {
     }
   }
 
-  /** Agents manages the AI agents that a user has connected to the server's MCP endpoint, /mcp. An agent signs in with OAuth, and the user chooses the chats that it may read, and whether it may send messages to them. <p>An agent's access consists of Grant rows, and it reads only what an assistant could read with them. Assistants.Usage lists its tool calls, each with a receipt. GrantsChanged announces every change of an agent or its chats. <p>Only adults who have consented to the purpose "agents" can connect an agent, and only if the tenant has an assistant. An agent is disconnected if it does not refresh its token for 30 days, if the user withdraws that consent or reports an unrecognized device, or if the device that approved the agent, or all other devices, are signed out remotely. */
+  /** Agents manages the AI agents that a user has connected to the server's MCP endpoint, /mcp. An agent signs in with OAuth, and the user chooses the chats that it may read, and whether it may send messages to them. <p>An agent's access consists of Grant rows, and it reads only what an assistant could read with them. Assistants.Usage lists its tool calls, each with a receipt. GrantsChanged announces every change of an agent or its chats. <p>Only adults who have consented to the purpose "agents" can connect an agent, and only if the tenant has an assistant. An agent is disconnected if it does not refresh its token for 30 days, if the user withdraws that consent, sets a new password or reports an unrecognized device, or if the device that approved the agent, or all other devices, are signed out remotely. */
   public static final class Agents {
     private Agents() {}
 
@@ -140,7 +140,7 @@ public final class Api {
       return new Method<>("Agents.SetChats", SetAgentChatsRequest.getDefaultInstance(), SetAgentChatsResponse.getDefaultInstance(), 0, 1, 0);
     }
 
-    /** Agents.Disconnect deletes one of the caller's agents and its grants. Its tokens stop working at once, and its running tool calls fail. Its receipts and the messages that it has sent remain. An unknown ID has no effect. */
+    /** Agents.Disconnect deletes one of the caller's agents and its grants. Its tokens stop working at once, and its running reads fail. Its receipts and the messages that it has sent remain. An unknown ID has no effect. */
     public static Method<DisconnectAgentRequest, DisconnectAgentResponse> disconnect() {
       return new Method<>("Agents.Disconnect", DisconnectAgentRequest.getDefaultInstance(), DisconnectAgentResponse.getDefaultInstance(), Method.Always, 1, 0);
     }
