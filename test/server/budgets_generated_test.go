@@ -122,6 +122,7 @@ var serviceExemptions = map[string]string{
 	"Apps.SetRenewal":         "overwrites one billing row",
 	"Apps.Subscribe":          "overwrites one billing row",
 	"Apps.Create":             "Developers.AddApp is refused",
+	"Agents.Approve":          "Agents.Connect is refused",
 	"Apps.Delete":             "deletes",
 	"Apps.AddCallback":        "overwrites the app's row, within the portal's rate limit",
 	"Apps.RemoveCallback":     "overwrites the app's row, within the portal's rate limit",
