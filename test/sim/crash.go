@@ -101,6 +101,9 @@ func (d *driver) run(steps int) {
 	if d.w.failure == nil {
 		d.runErasures(steps / 4)
 	}
+	if d.w.failure == nil {
+		d.runAgents()
+	}
 }
 
 // step performs one random action.

@@ -15,7 +15,7 @@ import (
 // users' contact names for them. No row may contain it after the erasure.
 const canary = "a canary"
 
-// runErasures is the last phase of a run. It erases users while calls continue, including their own, and
+// runErasures follows the random steps. It erases users while calls continue, including their own, and
 // while tells are delayed, the power fails and clocks jump. It then checks that none of their data
 // remains, even after restoring a backup taken at a random point. The oracle is disabled, because it
 // cannot model reused user IDs.

@@ -146,7 +146,6 @@ func (w *world) start() error {
 	}
 	w.db = db
 	w.core, err = host.NewCore(w.config(db))
-	w.interruptAnswers()
 	return errors.Join(err, w.onRestart())
 }
 
@@ -372,6 +371,7 @@ func (w *world) crash(midSync bool) error {
 	if now := w.core.Now(); now.Before(before) {
 		w.earlier = now.UnixMilli()
 	}
+	defer w.interruptAnswers() // After the check, which records the last commit if it has survived.
 	return w.check.checkAfterCrash()
 }
 

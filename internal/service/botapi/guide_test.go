@@ -10,7 +10,7 @@ import (
 )
 
 // The numbers of methods and of kinds of updates in Bot API 10.1.
-const telegramMethods, telegramUpdates = 180, 25
+const telegramMethods, telegramUpdates = 180, 26
 
 func TestGuide_ListsEveryMethod(t *testing.T) {
 	var names []string
