@@ -2,6 +2,7 @@
 
 import { useSignal, type Signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
+import { useRef } from 'preact/hooks';
 import type { Dialog } from '../store/dialog.ts';
 import { titleOf } from '../store/titles.ts';
 import { rovingTabIndex, focusList } from '../ui/keyboard.ts';
@@ -22,13 +23,21 @@ interface ChatChecklistProps {
   done: (ids: readonly number[]) => void;
 }
 
+/** useStableOrder sorts chats by their first appearance, so that a new message cannot move a row under the user's finger. */
+function useStableOrder(chats: Dialog[]): Dialog[] {
+  const ranks = useRef(new Map<number | undefined, number>()).current;
+  for (const { conversation_id: id } of chats) if (!ranks.has(id)) ranks.set(id, ranks.size);
+  return chats.toSorted((a, b) => ranks.get(a.conversation_id)! - ranks.get(b.conversation_id)!);
+}
+
 /** ChatChecklist is a searchable form for selecting chats. */
 export function ChatChecklist({ among, initial, chosen, action, below, cancel, done }: ChatChecklistProps) {
   const query = useSignal('');
   const own = useSignal(initial ?? []);
   const ids = chosen?.value.filter((id) => among.some((d) => d.conversation_id === id)) ?? own.value;
   const words = wordsOf(query.value);
-  const shown = words.length ? among.filter((d) => hasAll(titleOf(d), words)) : among; // A title can need a request.
+  const chats = useStableOrder(among);
+  const shown = words.length ? chats.filter((d) => hasAll(titleOf(d), words)) : chats; // A title can need a request.
   const toggle = (id: number) => {
     (chosen ?? own).value = ids.includes(id) ? ids.filter((n) => n !== id) : [...ids, id];
   };
