@@ -63,7 +63,7 @@ export const defaultStrings = {
     DONE: 'Done',
     FAILED: 'Failed',
     DECLINED: 'Declined',
-    EXPIRED: 'Not approved in time',
+    EXPIRED: 'Not run',
     INTERRUPTED: 'No result, but may have run',
   } as Record<string, string>,
 

@@ -53,7 +53,7 @@ export const en = {
     DONE: 'Done',
     FAILED: 'Failed',
     DECLINED: 'Declined',
-    EXPIRED: 'Not approved in time',
+    EXPIRED: 'Not run',
     INTERRUPTED: 'No result, but may have run',
   },
   toolGets: (name: string) =>

@@ -46,7 +46,7 @@ export const zh: Strings = {
     DONE: '已完成',
     FAILED: '失败',
     DECLINED: '已拒绝',
-    EXPIRED: '未及时允许',
+    EXPIRED: '未执行',
     INTERRUPTED: '没有结果，但可能已执行',
   },
   toolGets: (name) => `允许后，${name} 将收到以上内容、你的用户 ID 以及此聊天的 ID 和类型。`,
