@@ -18,9 +18,10 @@ function setUp(info: object = { type: 'GROUP' }) {
   let listener = (_: object): void => {};
   function answer(method: string, { seq = 0, offset = 0 }) {
     if (method === 'Assistants.OpenAnswers') {
-      const common = { writer: 'SERVER_KEY', author: 'agent' };
+      const common = { writer: 'SERVER_KEY', author: 'agent', can_stop: true };
       return { answers: [...open].map(([question, s]) => ({ ...common, question, ...s, length: s.text.length })) };
     }
+    if (method === 'Assistants.Stop') return {};
     if (!open.has(seq)) return new KithError('not_found', 'answer_not_found');
     const { attempt, text } = open.get(seq)!;
     const from = Math.min(offset, text.length);
@@ -128,6 +129,20 @@ test('a message replaces its own stream at once, and no other', async () => {
   expect(texts()).toEqual(['One']);
   emit('AnswerEnded', { question: 6, answer: 7 }, 8);
   expect(texts()).toEqual(['One']);
+});
+
+test('a stopped stream cannot be stopped again, even while the server lists it', async () => {
+  const { open, list, emit, drain } = setUp();
+  const canStop = () => list.streams.value.map((stream) => stream.canStop);
+  open.set(5, { attempt: 1, text: 'One' }).set(6, { attempt: 1, text: 'Two' });
+  await drain();
+  void list.stop(5);
+  expect(canStop()).toEqual([true, true]);
+  await drain();
+  expect(canStop()).toEqual([false, true]);
+  emit('AnswerChanged', { question: 5 });
+  await drain();
+  expect(canStop()).toEqual([false, true]);
 });
 
 test('closed timelines, encrypted chats, tribes and pages make no request', async () => {

@@ -9,7 +9,7 @@ import { observableList } from './observable.ts';
 import { retryDelay } from './timers.ts';
 import type { AnswerTextResponse, OpenAnswerItem, TextEntity, ToolCall } from './types.ts';
 
-/** Stream is a message that is still being written. Label it as AI-generated. */
+/** Stream is a message that is still being written. Label it as AI-generated, unless its writer is a bot. */
 export interface Stream {
   id: number;
   /** The text of an assistant or a server key is Markdown. A bot's has `entities`. */
@@ -30,6 +30,8 @@ export interface Stream {
 /** StreamList is a live view of the streams of a chat or thread, oldest first. */
 export interface StreamList {
   readonly streams: ReadonlySignal<readonly Stream[]>;
+  /** stop ends a stream that has `canStop`, and clears that flag on success. It needs a connection. */
+  stop(id: number): Promise<void>;
   close(): void;
 }
 
@@ -88,6 +90,8 @@ export function watchStreams(core: Core, chat: number, isThread = false): Stream
   const progress = signal<ReadonlyMap<number, Progress>>(new Map());
   /** The messages up to this seq belong to no listed stream. */
   const settled = signal(0);
+  /** The streams that this client has stopped. A bot's stays listed for a few seconds. */
+  const stopped = signal<readonly number[]>([]);
   const isStale = signal(true);
   const isBusy = signal(false);
   /** While a list is being fetched, the streams that have ended meanwhile, with the seqs of their AnswerEnded. */
@@ -190,7 +194,7 @@ export function watchStreams(core: Core, chat: number, isThread = false): Stream
       asker: item.asker,
       text: progressOf(id).text,
       entities: progressOf(id).entities,
-      canStop: Boolean(item.can_stop),
+      canStop: Boolean(item.can_stop) && !stopped.value.includes(id),
       toolCalls: item.tool_calls ?? [],
     }));
     const recent = messagesOf(log.value).filter((message) => message.seq > settled.value);
@@ -211,6 +215,10 @@ export function watchStreams(core: Core, chat: number, isThread = false): Stream
   });
   return {
     streams: observableList(list, core.onError),
+    async stop(id) {
+      await connection.call('Assistants.Stop', { conversation_id: chat, question: id });
+      stopped.value = [...stopped.value, id].filter(isListed);
+    },
     close() {
       isClosed = true;
       stopFetching();

@@ -70,7 +70,7 @@ export function createTimelines(
     }, core.onError);
     return {
       streams: observableList(() => [...(streamList.value?.streams.value ?? [])], core.onError),
-      stopStream: (question) => core.connection.call('Assistants.Stop', { conversation_id: chat, question }),
+      stopStream: async (id) => streamList.peek()?.stop(id),
       confirmToolCall: (question, call, allow) =>
         core.connection.call('Assistants.Confirm', { conversation_id: chat, question, call, allow }),
       messages: observableList(() => mergeMessages(core, chat, sent, state.value, hasReplies), core.onError),

@@ -62,7 +62,7 @@ function StreamRow({ chatId, stream, showsAuthors, onOpenLink, stopStream, confi
           </Label>
         )}
         <View style={styles.actions}>
-          <Label small>{strings.generated}</Label>
+          {stream.writer !== 'bot' && <Label small>{strings.generated}</Label>}
           {stream.canStop && <TextButton label={strings.stop} onPress={() => run(stopStream(id))} />}
         </View>
       </View>

@@ -11,6 +11,7 @@ import { Avatar, hue, PersonAvatar } from '../../ui/avatar.tsx';
 import { Icon } from '../../ui/icons.tsx';
 import { UserBadge } from '../../ui/badge.tsx';
 import { Quote } from '../../messaging/messages/bubble.tsx';
+import { stopStream } from '../../messaging/messages/streams.tsx';
 import { MessageText } from '../../components/text/message-text.tsx';
 import { mayMessage } from '../../store/directs.ts';
 import { titleOf } from '../../store/titles.ts';
@@ -37,7 +38,7 @@ const watchKey = (conversation: number, author = '', replyTo = 0) => `${conversa
 /** StreamRow renders a message in progress. Screen readers announce its start and the final message, not each chunk. */
 export function StreamRow({ dialog: d, stream }: { dialog: Dialog; stream: Stream }) {
   const conversation = d.conversation_id!;
-  const { id, author, replyTo, text, canStop } = stream;
+  const { id, writer, author, replyTo, text, canStop } = stream;
   const name = author ? nameOf(person(author)) : titleOf(d);
   const showsAuthor = !d.peer && Boolean(author);
   const key = watchKey(conversation, author, replyTo);
@@ -64,8 +65,12 @@ export function StreamRow({ dialog: d, stream }: { dialog: Dialog; stream: Strea
             <StreamBody conversation={conversation} stream={stream} />
           </div>
           <span class="timestamp">
-            <Icon name="ask" small />
-            {t.generated}
+            {writer !== 'bot' && (
+              <>
+                <Icon name="ask" small />
+                {t.generated}
+              </>
+            )}
             {canStop && !isAssistant(d.peer) && <Stop conversation={conversation} questions={[id]} />}
           </span>
         </div>
@@ -107,18 +112,12 @@ function StreamBody({ conversation, stream }: { conversation: number; stream: St
   );
 }
 
-/** stop bypasses the outbox, because the stream would have ended before a retry. */
-const stop = (conversation_id: number, question: number) =>
-  void call('Assistants.Stop', { conversation_id, question }).catch((error: Error) => {
-    lastError.value = error.message;
-  });
-
 export function Stop({ conversation, questions }: { conversation: number; questions: readonly number[] }) {
   const press = (e: Event) => {
     (document.getElementById('write') ?? (e.currentTarget as HTMLElement).closest<HTMLElement>('[role=log]'))?.focus({
       preventScroll: true,
     }); // Move focus before the button is removed.
-    for (const question of questions) stop(conversation, question);
+    for (const question of questions) stopStream(conversation, question);
   };
   return (
     <button type="button" class="button stop" onClick={press}>
