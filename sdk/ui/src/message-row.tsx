@@ -182,8 +182,11 @@ function Details({ message, author, onPress }: { message: Message; author: strin
   const receipt = message.status === 'pending' ? 'pending' : message.receipt;
   const { generated } = message.event?.body ?? {};
   const isByModel = generated && !generated.notice && !generated.agent;
+  const ending = generated?.ending ?? 'COMPLETE';
   const marks = [
     isByModel && strings.generated,
+    ending === 'STOPPED' && strings.stopped,
+    isByModel && !['COMPLETE', 'STOPPED'].includes(ending) && strings.unfinished,
     message.imported && strings.imported,
     message.event?.body.edited_at && strings.edited,
   ];

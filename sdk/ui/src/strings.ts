@@ -51,6 +51,8 @@ export const defaultStrings = {
   open: 'Open',
 
   generated: 'AI-generated',
+  stopped: 'Stopped',
+  unfinished: 'Unfinished',
   thinking: 'Thinking…',
   stop: 'Stop',
   showFullAnswer: 'Show full answer',

@@ -538,7 +538,7 @@ appTest('a streamed message can be stopped, is labeled, and shows its whole text
   await app.sees(/^<b>Once<\/b>.*the end/);
   await app.presses('Stop');
   assert.deepEqual(await result, { outcome: 'ended' });
-  await app.sees(/^AI-generated · /);
+  await app.sees(/^AI-generated · Stopped · /);
   assert.equal(await app.text(/the end/).count(), 0);
   await app.presses('Show full answer');
   await app.sees(/the end/);
