@@ -13,7 +13,9 @@ await kith.upsertUsers(['Maya', 'Leo', 'Support'].map((name) => ({ user_id: name
 const announce = (conversation_id, text) =>
   kith.call('Messages.Send', { conversation_id, content: { text: { text } } });
 const isProse = ({ field }) => !/\.(ext|custom\.data)$/.test(field); // These two hold an app's JSON.
-const dateOrPhone = /(\b\d{4}-\d\d-\d\d\b|\b\d\d?\.\d\d?\.\d{4}\b)|\+?\d(?:[ ().-]{0,2}\d){8,}/g;
+const [day, month, year] = ['(?:0?[1-9]|[12]\\d|3[01])', '(?:0?[1-9]|1[0-2])', '(?:19|20)\\d\\d'];
+const dateOrTime = String.raw`(?<!\d\.?)(?:${year}-${month}-${day}|${day}[.-]${month}[.-]${year}|(?:[01]?\d|2[0-3])[.:][0-5]\d)(?!\.?\d)`;
+const dateOrPhone = new RegExp(String.raw`(${dateOrTime})|\+?\d(?:[ ().-]{0,2}(?!${dateOrTime})\d){8,}`, 'g');
 const mask = ({ field, text }) => ({ field, text: text.replace(dateOrPhone, (_, date) => date ?? '[hidden]') });
 
 const webhook = kith.webhookHandler({
