@@ -5,14 +5,19 @@ import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { KithServerClient } from '../../sdk/typescript/src/server.ts';
 
-/** streamAs streams a text as a user until a reader stops it, and returns the result. */
-export function streamAs({ server, id }, chat, text) {
+/** writerOf returns a server key's client that acts as a user. Call it once for each chat. */
+export function writerOf({ server, id }, chat) {
   const key = server.runCommand('key', 'create', `agent-${chat}`, '--scope=write');
+  return new KithServerClient({ url: `http://127.0.0.1:${server.port}`, key }).asUser(id);
+}
+
+/** streamAs streams a text as a user until a reader stops it, and returns the result. */
+export function streamAs(user, chat, text) {
   async function* pieces() {
     yield text;
     for (;;) yield await new Promise((resolve) => setTimeout(resolve, 200, ' '));
   }
-  return new KithServerClient({ url: `http://127.0.0.1:${server.port}`, key }).asUser(id).streamMessage(chat, pieces());
+  return writerOf(user, chat).streamMessage(chat, pieces());
 }
 
 /** serveTools starts an MCP server with one tool that is not read-only. It returns its settings and its calls. */

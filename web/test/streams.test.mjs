@@ -2,10 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
+import { missingProgram } from './engines.mjs';
 import { FakeModel } from './fake-model.mjs';
+import { until } from './fixture.mjs';
+import { withPeople } from './newcomer.mjs';
 import { Server } from './server.mjs';
 import { goTo } from './staff-actions.mjs';
-import { serveTools, streamAs } from './streams-fixture.mjs';
+import { serveTools, streamAs, writerOf } from './streams-fixture.mjs';
 
 const button = ({ page }, name) => page.getByRole('button', { name, exact: true });
 
@@ -68,4 +71,42 @@ browserTest('streams: a tool runs only once it is allowed, and a failure then of
   await ann.page.getByRole('dialog').getByText('Tool results').waitFor();
   await ann.page.getByRole('dialog').getByText(JSON.stringify(booking)).waitFor();
   await fixture.screenshot(ann, 'tool-receipt');
+});
+
+browserTest('streams: in WebKit, the view stays in place when a stream becomes a message', async (fixture, t) => {
+  const missing = missingProgram('WebKit');
+  if (missing && !process.env.CI) return t.skip(`${missing} is not installed`);
+  const [ann, agent] = [await fixture.apiUser('Ann'), await fixture.apiUser('Agent')];
+  const chat = await fixture.direct(ann, agent);
+  await ann.says(chat, 'Tell me\n'.repeat(50));
+  const writer = writerOf(agent, chat);
+  await withPeople(t, ann.server, { Ann: ['WebKit'] }, async ([reader]) => {
+    /** scroll scrolls down by some px, and after two frames returns the px that remain below the viewport. */
+    const scroll = (by = 0) =>
+      reader.window.evaluate(async (top) => {
+        const box = document.querySelector('[role=log]');
+        if (top) box.scrollBy({ top });
+        for (let i = 0; i < 2; i++) await new Promise(requestAnimationFrame);
+        return box.scrollHeight - box.scrollTop - box.clientHeight;
+      }, by);
+    const shows = (selector) => until(true, () => reader.window.evaluate((s) => !!document.querySelector(s), selector));
+    ann.link = reader.proxy;
+    await reader.window.goto(ann.signInLink());
+    await reader.opens(/Tell me/);
+    for (const up of [0, 150]) {
+      const { promise: finished, resolve: finish } = Promise.withResolvers();
+      async function* pieces() {
+        yield 'A paragraph.\n\n'.repeat(12);
+        await finished;
+      }
+      const result = writer.streamMessage(chat, pieces());
+      await shows('.streaming-answer .prose');
+      assert.ok((await scroll()) < 2, 'the view does not follow the stream');
+      await scroll(-up);
+      finish();
+      await shows(`[data-seq="${(await result).seq}"] .prose`);
+      const below = await scroll();
+      assert.ok(Math.abs(below - up) < 40, `${below} px are below the viewport, want about ${up}`);
+    }
+  });
 });

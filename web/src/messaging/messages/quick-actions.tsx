@@ -39,6 +39,14 @@ export const threadAction = (d: Dialog, { seq }: Message) => ({
   act: () => navigate(toThread(d.conversation_id!, seq)),
 });
 
+/** A list below this width, in px, has no room beside a long message. */
+const minWideList = 720;
+
+/** markNarrow stands in for a container query, which would break scrolling in WebKit. See `.history` in kith.css. */
+function markNarrow(actions: HTMLElement | null): void {
+  actions?.toggleAttribute('data-narrow', (actions.closest('.history')?.clientWidth ?? minWideList) < minWideList);
+}
+
 /** HoverActions renders the buttons beside the message under the mouse. */
 export function HoverActions({ dialog: d, message }: Props) {
   const actions: (HoverAction | false)[] = [
@@ -51,7 +59,7 @@ export function HoverActions({ dialog: d, message }: Props) {
     canStartThread(d) && threadAction(d, message),
   ];
   return (
-    <span class="hover-actions">
+    <span class="hover-actions" ref={markNarrow}>
       {actions.map(
         (a) =>
           a && (
