@@ -130,7 +130,7 @@ test('the community app prints what its guide says, and shows nothing that was t
   await shows([], []);
 });
 
-test('an agent of at most 20 lines streams its answer into a group', async (reader) => {
+test('an agent of at most 20 lines streams its answer to a mention', async (reader) => {
   const { code } = (await codeBlocks('assistants')).find((b) => b.name === 'agent.mjs');
   assert.ok(code.trimEnd().split('\n').length <= 20);
   const [port, secret] = [await unusedPort(), `whsec_${randomBytes(24).toString('base64')}`];
@@ -164,13 +164,15 @@ test('an agent of at most 20 lines streams its answer into a group', async (read
   });
   const call = (method, request) => server.call(ann, method, { conversation_id, ...request });
   await server.call(agent, 'Groups.Join', { conversation_id });
-  const { seq } = await call('Messages.Send', { content: { text: { text: 'When?' } } });
-  await until('WHEN?', async () => {
+  await call('Messages.Send', { content: { text: { text: 'Not for the agent' } } });
+  const entities = [{ type: 'mention', offset: 0, length: 6, value: 'agent' }];
+  const { seq } = await call('Messages.Send', { content: { text: { text: '@Agent when?', entities } } });
+  await until('@AGENT WHEN?', async () => {
     const [stream] = (await call('Assistants.OpenAnswers')).answers ?? [];
     return stream && (await call('Assistants.Text', { seq: stream.question })).text;
   });
   await reader.adds('seen', '');
-  await until([['agent', seq, 'WHEN? Soon.']], async () =>
+  await until([['agent', seq, '@AGENT WHEN? Soon.']], async () =>
     (await call('Messages.History')).events.flatMap(({ by, body }) =>
       body?.generated ? [[by, body.reply_to, body.content.text.text]] : [],
     ),
