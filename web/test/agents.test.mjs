@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { accessibilityViolations, axe } from './accessibility.test.mjs';
 import { browserTest } from './browser-test.mjs';
+import { until } from './fixture.mjs';
 import { Server } from './server.mjs';
 
 const verifier = 'a'.repeat(43);
@@ -49,7 +50,7 @@ browserTest('agents: a user signs in, approves an agent, reads its receipts and 
   const ann = await fixture.signedOutDevice(await fixture.apiUser('Ann'));
   const bob = await fixture.apiUser('Bob');
   const chat_id = String(await fixture.group('Sunday paddle', ann, bob));
-  await fixture.group('Family', ann, bob);
+  const family = await fixture.group('Family', ann, bob);
   await bob.says(Number(chat_id), 'Who brings the tow line?');
   const { page } = ann;
   const press = (name, within = page) => within.getByRole('button', { name, exact: true }).click();
@@ -68,6 +69,11 @@ browserTest('agents: a user signs in, approves an agent, reads its receipts and 
   await page.goto(ann.signInLink());
   await sheet.getByText('Scout wants to use your account, Ann.').waitFor();
   await sheet.getByText('a program on this device (127.0.0.1)').waitFor();
+  const order = () => sheet.getByText(/^(Sunday paddle|Family)$/).allInnerTexts();
+  await until(['Sunday paddle', 'Family'], order);
+  await bob.says(family, 'Dinner is ready');
+  await page.getByText('Dinner is ready').waitFor({ state: 'attached' });
+  assert.deepEqual(await order(), ['Sunday paddle', 'Family'], 'a new message reorders the checklist');
   await sheet.getByText('Sunday paddle').click();
   await sheet.getByRole('switch', { name: /^Allow sending/ }).check();
   await check('approval');

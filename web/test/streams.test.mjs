@@ -1,6 +1,7 @@
-// Tests a server key's streamed message, and the confirmation of an assistant's tool call.
+// Tests the streamed messages of server keys and bots, and the confirmation of an assistant's tool call.
 
 import assert from 'node:assert/strict';
+import { createBot } from './bots-fixture.mjs';
 import { browserTest } from './browser-test.mjs';
 import { missingProgram } from './engines.mjs';
 import { FakeModel } from './fake-model.mjs';
@@ -35,6 +36,20 @@ browserTest('streams: an agent writes into a group and a thread, and Stop keeps 
     await bubble.getByText('generated').waitFor(); // Fails if there are two.
     assert.equal(await button(ann, 'Data used').count(), 0);
   }
+});
+
+browserTest('streams: a bot’s draft has no AI label, and Stop goes before the draft does', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bot = await createBot(ann.server, ann.id, 'draft_bot', { name: 'Drafter' });
+  await ann.says((await ann.call('Directs.Open', { user_id: bot.id })).conversation_id, '/start');
+  await ann.opens('Drafter');
+  const chat_id = (await bot.next('message')).chat.id;
+  await bot.call('sendMessageDraft', { chat_id, draft_id: 1, text: 'Once upon', can_stop: true });
+  const draft = ann.log.locator('.streaming-answer', { hasText: 'Once upon' });
+  assert.doesNotMatch(await draft.innerText(), /generated/);
+  await fixture.screenshot(ann, 'stream-bot');
+  await button(ann, 'Stop').click();
+  await ann.page.waitForFunction(() => document.querySelector('.streaming-answer:not(:has(.stop))'));
 });
 
 browserTest('streams: a tool runs only once it is allowed, and a failure then offers no retry', async (fixture, t) => {
