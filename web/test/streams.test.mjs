@@ -1,11 +1,15 @@
-// Tests a server key's streamed message, and the confirmation of an assistant's tool call.
+// Tests the streamed messages of server keys and bots, and the confirmation of an assistant's tool call.
 
 import assert from 'node:assert/strict';
+import { createBot } from './bots-fixture.mjs';
 import { browserTest } from './browser-test.mjs';
+import { missingProgram } from './engines.mjs';
 import { FakeModel } from './fake-model.mjs';
+import { until } from './fixture.mjs';
+import { withPeople } from './newcomer.mjs';
 import { Server } from './server.mjs';
 import { goTo } from './staff-actions.mjs';
-import { serveTools, streamAs } from './streams-fixture.mjs';
+import { serveTools, streamAs, writerOf } from './streams-fixture.mjs';
 
 const button = ({ page }, name) => page.getByRole('button', { name, exact: true });
 
@@ -32,6 +36,20 @@ browserTest('streams: an agent writes into a group and a thread, and Stop keeps 
     await bubble.getByText('generated').waitFor(); // Fails if there are two.
     assert.equal(await button(ann, 'Data used').count(), 0);
   }
+});
+
+browserTest('streams: a bot’s draft has no AI label, and Stop goes before the draft does', async (fixture) => {
+  const ann = await fixture.person('Ann');
+  const bot = await createBot(ann.server, ann.id, 'draft_bot', { name: 'Drafter' });
+  await ann.says((await ann.call('Directs.Open', { user_id: bot.id })).conversation_id, '/start');
+  await ann.opens('Drafter');
+  const chat_id = (await bot.next('message')).chat.id;
+  await bot.call('sendMessageDraft', { chat_id, draft_id: 1, text: 'Once upon', can_stop: true });
+  const draft = ann.log.locator('.streaming-answer', { hasText: 'Once upon' });
+  assert.doesNotMatch(await draft.innerText(), /generated/);
+  await fixture.screenshot(ann, 'stream-bot');
+  await button(ann, 'Stop').click();
+  await ann.page.waitForFunction(() => document.querySelector('.streaming-answer:not(:has(.stop))'));
 });
 
 browserTest('streams: a tool runs only once it is allowed, and a failure then offers no retry', async (fixture, t) => {
@@ -68,4 +86,42 @@ browserTest('streams: a tool runs only once it is allowed, and a failure then of
   await ann.page.getByRole('dialog').getByText('Tool results').waitFor();
   await ann.page.getByRole('dialog').getByText(JSON.stringify(booking)).waitFor();
   await fixture.screenshot(ann, 'tool-receipt');
+});
+
+browserTest('streams: in WebKit, the view stays in place when a stream becomes a message', async (fixture, t) => {
+  const missing = missingProgram('WebKit');
+  if (missing && !process.env.CI) return t.skip(`${missing} is not installed`);
+  const [ann, agent] = [await fixture.apiUser('Ann'), await fixture.apiUser('Agent')];
+  const chat = await fixture.direct(ann, agent);
+  await ann.says(chat, 'Tell me\n'.repeat(50));
+  const writer = writerOf(agent, chat);
+  await withPeople(t, ann.server, { Ann: ['WebKit'] }, async ([reader]) => {
+    /** scroll scrolls down by some px, and after two frames returns the px that remain below the viewport. */
+    const scroll = (by = 0) =>
+      reader.window.evaluate(async (top) => {
+        const box = document.querySelector('[role=log]');
+        if (top) box.scrollBy({ top });
+        for (let i = 0; i < 2; i++) await new Promise(requestAnimationFrame);
+        return box.scrollHeight - box.scrollTop - box.clientHeight;
+      }, by);
+    const shows = (selector) => until(true, () => reader.window.evaluate((s) => !!document.querySelector(s), selector));
+    ann.link = reader.proxy;
+    await reader.window.goto(ann.signInLink());
+    await reader.opens(/Tell me/);
+    for (const up of [0, 150]) {
+      const { promise: finished, resolve: finish } = Promise.withResolvers();
+      async function* pieces() {
+        yield 'A paragraph.\n\n'.repeat(12);
+        await finished;
+      }
+      const result = writer.streamMessage(chat, pieces());
+      await shows('.streaming-answer .prose');
+      assert.ok((await scroll()) < 2, 'the view does not follow the stream');
+      await scroll(-up);
+      finish();
+      await shows(`[data-seq="${(await result).seq}"] .prose`);
+      const below = await scroll();
+      assert.ok(Math.abs(below - up) < 40, `${below} px are below the viewport, want about ${up}`);
+    }
+  });
 });

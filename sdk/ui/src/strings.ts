@@ -51,6 +51,8 @@ export const defaultStrings = {
   open: 'Open',
 
   generated: 'AI-generated',
+  stopped: 'Stopped',
+  unfinished: 'Unfinished',
   thinking: 'Thinking…',
   stop: 'Stop',
   showFullAnswer: 'Show full answer',
@@ -63,7 +65,7 @@ export const defaultStrings = {
     DONE: 'Done',
     FAILED: 'Failed',
     DECLINED: 'Declined',
-    EXPIRED: 'Not approved in time',
+    EXPIRED: 'Not run',
     INTERRUPTED: 'No result, but may have run',
   } as Record<string, string>,
 
