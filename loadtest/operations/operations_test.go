@@ -24,7 +24,7 @@ var untimed = map[string][]string{
 		"SignIn.Methods", "Staff.Roles", "Terms.Get", "Translations.Capabilities",
 	},
 	"its list is limited to a few dozen items": {
-		"Ads.List", "Apps.List", "Assistants.Grants", "Bots.List", "Calls.ListIncoming", "Credentials.List", "Devices.SignOut",
+		"Ads.List", "Agents.List", "Apps.List", "Assistants.Grants", "Bots.List", "Calls.ListIncoming", "Credentials.List", "Devices.SignOut",
 		"Discovery.GetPage", "Groups.OwnRequests", "Guardians.List", "Interests.Get", "Live.List", "Live.Own", "Places.Own",
 		"Sanctions.History", "Sanctions.List", "ServiceMessages.SecurityNotices",
 	},
@@ -33,7 +33,7 @@ var untimed = map[string][]string{
 		"Calendars.List", "Friends.Rules", "Inline.List", "Payments.Saved", "Vault.Get",
 	},
 	"another program supplies its items: a language model or a bot": {
-		"Assistants.Audit", "Assistants.OpenAnswers", "Assistants.Usage", "Inline.Query",
+		"Assistants.Audit", "Assistants.OpenAnswers", "Assistants.Text", "Assistants.Usage", "Inline.Query",
 	},
 	"its items appear only hours after their reports": {"Encounters.List"},
 	"each item needs an open connection":              {"Rooms.People"},
