@@ -96,11 +96,14 @@ internal class Streams(private val client: KithClient, private val chatId: Long)
     fun onEvent(event: KithEvent) {
         when (val body = event.body) {
             is AnswerPending -> isStale = isStale || !isListed(body.question)
+
             is AnswerChanged -> isStale = true
+
             is AnswerChunk -> if (isListed(body.question) || isStale || ended != null) {
                 texts[body.question] = textOf(body.question).with(body.attempt, body.offset, body.text, body.entitiesList)
                 publish()
             }
+
             is AnswerEnded -> {
                 ended?.put(body.question, event.event.seq)
                 items = items.filter { it.question != body.question }
