@@ -51,6 +51,7 @@ func TestDialogs_InboxOf5000BookingsOpensWithOneCall(t *testing.T) {
 	t.Parallel()
 	const bookings, unreadEvery, workers = 5000, 50, 20
 	s := startServer(t, t.TempDir(), "tenants.demo.profile=embedded",
+		"tenants.demo.policy.requests_per_minute=0", // A call is charged for its duration, which depends on the machine's load.
 		"tenants.demo.policy.key_requests_per_minute=0", "tenants.demo.policy.account_daily_write_bytes=65536")
 	app := bearer(s.runKey(t, adminapi.KeysRequest{Create: "shop", Scopes: []string{"users", "moderate", "system"}}, ""))
 	post := func(method, format string, args ...any) servertest.Response {
