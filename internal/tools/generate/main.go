@@ -50,6 +50,9 @@ func run(root string, check bool) error {
 	if err := addPublicAPI(context.Background(), request, fresh); err != nil {
 		return err
 	}
+	if err := addEngineMessages(context.Background(), root, fresh); err != nil {
+		return err
+	}
 	if err := addFacts(root, request, fresh); err != nil {
 		return err
 	}
