@@ -473,7 +473,8 @@ export class KithClient {
 
   /** callHttp is like call, but always uses HTTP. It also works before `start`, and while there is no socket. */
   async callHttp<M extends Method>(method: M, request: Request<M>, options?: HttpCallOptions): Promise<Reply<M>> {
-    return (this.userId ? this.#route(method, request) : undefined) ?? this.#post(method, request, options);
+    const send = () => this.#post(method, request, options);
+    return (this.userId ? this.#route(method, request, send) : undefined) ?? send();
   }
 
   /** callServer is like call, but bypasses plugins. Never pass it the content of an encrypted chat. */
@@ -554,8 +555,8 @@ export class KithClient {
     });
   }
 
-  #route<M extends Method>(method: M, request: Request<M>): Promise<Reply<M>> | undefined {
-    return this.core.hooks.route?.(method, request) as Promise<Reply<M>> | undefined;
+  #route<M extends Method>(method: M, request: Request<M>, send?: () => Promise<Reply<M>>) {
+    return this.core.hooks.route?.(method, request, send) as Promise<Reply<M>> | undefined;
   }
 
   async #post<M extends Method>(method: M, request: Request<M>, options: HttpCallOptions = {}): Promise<Reply<M>> {

@@ -5,7 +5,8 @@ import type { KithClient } from './client.ts';
 import { fileEncryption } from './encryption/attachments.ts';
 import { Backups, type BackupOptions, type BackupStatus, type Restored } from './encryption/backup.ts';
 import { connectEngine } from './encryption/client.ts';
-import type { ChatState, DeviceState, EngineApi, Trust, Unsaved } from './encryption/engine/api.ts';
+import type { CommonEncryption } from './encryption/common.ts';
+import type { EngineApi, Trust, Unsaved } from './encryption/engine/api.ts';
 import { confirmationCode } from './encryption/link.ts';
 import type { LocalFiles, OpenFile } from './encryption/local-files.ts';
 import { createRoute } from './encryption/routing.ts';
@@ -40,6 +41,7 @@ export type {
   Unsaved,
 } from './encryption/engine/api.ts';
 export type { BackupOptions, BackupProblem, BackupStatus, Restored } from './encryption/backup.ts';
+export type { CommonEncryption };
 export { createLinkKey, type LinkKey } from './encryption/link.ts';
 export { isEncryptionSupported, type OpenFile };
 
@@ -58,30 +60,8 @@ export interface EncryptionOptions {
 
 /** Encryption is a plugin for one client at a time. Its methods reject with a KithError. */
 export interface Encryption
-  extends Plugin,
-    Pick<
-      EngineApi,
-      | 'recoveryKey'
-      | 'unlock'
-      | 'resetIdentity'
-      | 'safety'
-      | 'setVerified'
-      | 'acceptIdentity'
-      | 'acknowledgeMembers'
-      | 'allowUnencrypted'
-      | 'startSecretChat'
-      | 'closeSecretChat'
-      | 'setTimer'
-      | 'search'
-      | 'evidence'
-      | 'storageUsage'
-      | 'freeStorage'
-      | 'retryDownloads'
-    > {
-  /** A user's first device becomes `ready` by itself. Later ones are `locked` until they are linked. */
-  readonly status: ReadonlySignal<DeviceState>;
-  /** The encrypted and secret chats by ID. They say who can read a chat, and why it cannot send. */
-  readonly chats: ReadonlySignal<ReadonlyMap<number, ChatState>>;
+  extends CommonEncryption,
+    Pick<EngineApi, 'storageUsage' | 'freeStorage' | 'retryDownloads'> {
   /** The status of other users' identities, by user ID. */
   readonly trust: ReadonlySignal<ReadonlyMap<string, Trust>>;
   /** True while files or messages do not fit into the browser's storage. They wait on the server. */
@@ -92,23 +72,15 @@ export interface Encryption
   persistStorage(): Promise<boolean>;
   /** openFile opens an attachment for reading by range. It fails like KithClient.download. */
   openFile(ref: string): Promise<OpenFile>;
-  /** markRecoveryKeySaved keeps the identity even if the user signs out of all devices. */
-  markRecoveryKeySaved(): Promise<void>;
   /**
    * requestLink runs on a locked device. Show `link` as a QR code, and the 6 digits of `code` beside it. If the device
    * has shown them while signing in, pass the `key` from `createLinkKey`.
    */
   requestLink(key?: string): Promise<{ link: string; code: string }>;
-  /** approveLink unlocks the device that shows `link`. The user must type `code`. It fails with `invalid_link`. */
-  approveLink(link: string, code: string): Promise<void>;
-  /** uncover opens a timed photo or video in a secret chat, which starts its timer. */
-  uncover(chatId: number, seq: number): Promise<void>;
   /** backUp uploads the messages and files that the backup lacks. It fails with the server's error if a message does not fit. */
   backUp(options?: BackupOptions): Promise<BackupStatus>;
   /** backupStatus returns undefined if there is no backup. */
   backupStatus(): Promise<BackupStatus | undefined>;
-  /** restoreBackup adds the backup's messages and files, and returns how many messages were new. It fails with `not_found` if there is none. */
-  restoreBackup(): Promise<number>;
   /** sendHistory uploads the history and its files for the device that showed `link`. Call it once that device is linked. */
   sendHistory(link: string): Promise<BackupStatus>;
   /** receiveHistory adds the backup and what `sendHistory` has uploaded. It returns undefined until the upload has finished. */
@@ -274,6 +246,7 @@ function vaultMethods(engine: EngineApi, client: () => KithClient) {
   const versionOf = async (name: string) =>
     (await call('Vault.List', {})).items?.find((item) => item.name === name)?.version;
   return {
+    isRecoveryKeySaved: async () => Boolean(await versionOf(keySavedItem)),
     async markRecoveryKeySaved() {
       const data = await vault.sealItem(keySavedItem, {});
       if (!(await versionOf(keySavedItem)))

@@ -6,6 +6,7 @@ import { fileUrl, requestFile } from './download.ts';
 import { checkEncrypted, encryptionRequired } from './encrypted-chats.ts';
 import { isEncryptedFile } from './encrypted-refs.ts';
 import { KithError } from './errors.ts';
+import type { FileEncryption } from './hooks.ts';
 import { noResponse } from './http.ts';
 import type { Method, Reply, Request } from './methods.ts';
 import type { EnqueueOptions, OutboxItem, PendingFile } from './outbox-item.ts';
@@ -205,10 +206,11 @@ export class Files {
     return uploads.createOutboxUploader({ kith: this.#kith, blobs, rules }, onProgress, closed);
   }
 
-  /** prepare describes the bytes to store and upload. For an encrypted chat, they are ciphertext. */
+  /** prepare describes the bytes to store and upload. The browser's engine encrypts them first. */
   async #prepare(chat: number, file: Blob | Uint8Array, options: FileOptions) {
     const { core } = this.#kith;
     const plain = { ...describe(file, options), secret: undefined, mediaError: undefined };
+    if (core.hooks.native) return plain;
     if (core.hooks.fileEncryption) await checkEncrypted(core, chat);
     if (!core.encrypted.has(chat)) return plain;
     const { encrypted, ...rest } = await this.#encryption().encrypt(
@@ -221,7 +223,7 @@ export class Files {
   #encryption() {
     const { fileEncryption } = this.#kith.core.hooks;
     if (!fileEncryption) throw encryptionRequired();
-    return fileEncryption;
+    return fileEncryption as FileEncryption;
   }
 
   #setProgress(id: string, progress: UploadProgress | undefined) {

@@ -6,8 +6,11 @@ import type { Event } from './types.ts';
 
 /** Hooks connect the optional modules, uploads and encryption, to a client. A module assigns the ones that it needs. */
 export interface Hooks {
-  /** Answers a call that must not reach the server. It returns undefined for all other calls. */
-  route?(method: Method, request: object): Promise<unknown> | undefined;
+  /**
+   * Answers a call that must not reach the server. It returns undefined for all other calls, or sends them later: with
+   * `send` if that is set.
+   */
+  route?(method: Method, request: object, send?: () => Promise<unknown>): Promise<unknown> | undefined;
   /** Like `route`. KithClient calls it once it knows which of the request's chats are encrypted. */
   routeEncrypted?: Hooks['route'];
   /** Set until the encryption engine has reported its chats. Requests that name a chat wait for it. */
@@ -18,7 +21,16 @@ export interface Hooks {
   onEncryptedEvent?(event: Event, conversation: number): void;
   /** Called when events of encrypted chats may have been missed. */
   onMissedEvents?(): void;
-  fileEncryption?: FileEncryption;
+  /** The native engine sets only `download`. */
+  fileEncryption?: FileEncryption | Pick<FileEncryption, 'download'>;
+  /** Set for the native engine. It decrypts events and sync responses before the client handles them. */
+  native?: NativeHooks;
+}
+
+/** NativeHooks connect the native engine to the outbox. */
+export interface NativeHooks {
+  /** Encrypts and uploads a part. It returns false if the part must be uploaded unencrypted. */
+  upload(item: OutboxItem, index: number, file: FileSource, options: TransferOptions): Promise<boolean>;
 }
 
 /** FileEncryption handles the files of encrypted chats. */

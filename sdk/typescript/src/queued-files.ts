@@ -1,6 +1,7 @@
 // Stores the files of outbox items. `file:ID` describes a file, and `chunk:ID:N.` holds its bytes in base64.
 // The bytes are copied because the original may be gone after a restart. Storages hold JSON, so a file takes a third more space.
 
+import { toBase64 } from './base64.ts';
 import type { Core } from './core.ts';
 import { KithError } from './errors.ts';
 import type { FileSource } from './tus.ts';
@@ -40,7 +41,8 @@ export async function deleteOrphans(core: Core): Promise<void> {
   }
 }
 
-async function readBytes(file: FileSource, start: number): Promise<Uint8Array> {
+/** readBytes returns up to one chunk of a file. */
+export async function readBytes(file: FileSource, start: number): Promise<Uint8Array> {
   try {
     const chunk = await file.slice(start, Math.min(start + chunkSize, file.size));
     // React Native's Blob has no arrayBuffer method.
@@ -48,12 +50,4 @@ async function readBytes(file: FileSource, start: number): Promise<Uint8Array> {
   } catch (cause) {
     throw new KithError('storage', 'cannot read the file', { cause });
   }
-}
-
-function toBase64(bytes: Uint8Array): string {
-  const maxArguments = 8192;
-  let binary = '';
-  for (let i = 0; i < bytes.length; i += maxArguments)
-    binary += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(i, i + maxArguments));
-  return btoa(binary);
 }

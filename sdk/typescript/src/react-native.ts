@@ -26,10 +26,11 @@ const selectPrefix = 'SELECT key, value FROM kith WHERE key >= ? AND key < (? ||
 
 /**
  * sqliteStorage opens a storage for React Native, in a database that nothing else may use. It rebuilds a corrupt
- * database from the readable rows. It fails with `storage` if the database cannot be opened.
+ * database from the readable rows, or only reports it if `repair` is false. It fails with `storage` if the database
+ * cannot be opened.
  */
-export async function sqliteStorage(sqlite: SqliteModule, name = 'kith.db'): Promise<Storage> {
-  let { database, corruption } = await open(sqlite, name).catch((cause) => {
+export async function sqliteStorage(sqlite: SqliteModule, name = 'kith.db', { repair = true } = {}): Promise<Storage> {
+  let { database, corruption } = await open(sqlite, name, repair).catch((cause) => {
     throw new KithError('storage', `cannot open ${name}`, { cause });
   });
   const queue = serialQueue(); // A concurrent statement would become part of the open transaction.
@@ -51,9 +52,11 @@ export async function sqliteStorage(sqlite: SqliteModule, name = 'kith.db'): Pro
   };
 }
 
-async function open(sqlite: SqliteModule, name: string) {
+async function open(sqlite: SqliteModule, name: string, repair: boolean) {
   let database = await sqlite.openDatabaseAsync(name);
-  const salvaged = (await isIntact(database)) ? undefined : await salvage(database);
+  const isCorrupt = !(await isIntact(database));
+  if (isCorrupt && !repair) return { database, corruption: new KithError('storage', `${name} is corrupt`) };
+  const salvaged = isCorrupt ? await salvage(database) : undefined;
   if (salvaged) {
     await database.closeAsync().catch(() => {}); // Closing a corrupt database can fail too.
     await sqlite.deleteDatabaseAsync(name);

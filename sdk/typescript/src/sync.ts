@@ -135,6 +135,9 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
   const apply = strictOrder ? applyInRange : applyEvent;
   const headOf = (conversation: number) => dialogs.value.get(conversation)?.state?.head ?? 0;
 
+  /** hasCiphertext reports whether a conversation's events arrive encrypted. The native engine decrypts them first. */
+  const hasCiphertext = (conversation: number) => !hooks.native && encrypted.has(conversation);
+
   /** The Dialogs.Sync cursor. The client has applied all changes up to it. */
   const token = signal('');
 
@@ -217,6 +220,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
         updateDialog(id, () => ({ ...d, settings: { ...d.settings, muted_until: 0 } }));
   }
 
+  /** listener handles what the connection receives. The native engine's host intercepts `event` and `signal`. */
   const listener: Listener = {
     event: (channel, event) =>
       channel.startsWith('c:') ? onChatEvent(Number(channel.slice(2)), event) : onUserEvent(event),
@@ -269,7 +273,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
   function report(conversation: number, event: Event) {
     if (dialogs.value.has(conversation) && event.seq! <= (reported.get(conversation) ?? 0)) return;
     if (event.seq) reported.set(conversation, event.seq);
-    if (!encrypted.has(conversation) || isTrustedInEncryptedChat(event, me.value)) emit(event, conversation);
+    if (!hasCiphertext(conversation) || isTrustedInEncryptedChat(event, me.value)) emit(event, conversation);
   }
 
   /** onChatEvent applies a live event, and notifies listeners. After a gap, the sync notifies them instead. */
@@ -279,7 +283,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     if (running) eventsDuringSync.push([conversation, event]);
     const isEarly = dialogs.value.has(conversation) && followsGap(event, positionOf(conversation));
     batch(() => {
-      if (encrypted.has(conversation)) applyEncrypted(conversation, event);
+      if (hasCiphertext(conversation)) applyEncrypted(conversation, event);
       else applyPlain(conversation, event);
       if (isEarly) scheduleSync();
       else report(conversation, event);
@@ -476,7 +480,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
         ctx.epoch.value = page.epoch ?? '';
         if (page.reset) reset();
         replacePeople(page.people);
-        for (const d of page.dialogs ?? []) applySynced({ ...d, reset: d.reset || wasReset });
+        for (const d of page.dialogs ?? []) if (hasValidId(d.dialog)) applySynced({ ...d, reset: d.reset || wasReset });
         paging.value = Boolean(page.more);
         token.value = page.token ?? '';
       });
@@ -522,7 +526,6 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
   }
 
   function applySynced({ dialog: item, left, reset, more, through = 0, events = [], hidden = [] }: SyncedDialog) {
-    if (!hasValidId(item)) return;
     const id = item!.conversation_id!;
     if (left) return dropConversation(id);
     for (const { method, request } of outbox.items.value) {
@@ -536,16 +539,16 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     const newer: Event[] = [];
     for (const [conversation, event] of eventsDuringSync) {
       if (conversation !== id || event.seq! <= through) continue;
-      if (!strictOrder || encrypted.has(id) || !followsGap(event, newer.at(-1)?.seq ?? through)) newer.push(event);
+      if (!strictOrder || hasCiphertext(id) || !followsGap(event, newer.at(-1)?.seq ?? through)) newer.push(event);
     }
     const skipsEvents = strictOrder && !events.length && through > headOf(id); // As a first sync does.
     // The events that `more` omits may have arrived live.
     const hasGap = reset || skipsEvents || (more && (!events[0] || followsGap(events[0], appliedThrough)));
     let synced: dialog.Dialog = { ...item, appliedThrough: through };
     for (const event of newer)
-      synced = applyToDialog(synced, encrypted.has(id) ? forUnreadCount(event) : event, me.value, people);
+      synced = applyToDialog(synced, hasCiphertext(id) ? forUnreadCount(event) : event, me.value, people);
     dialogs.value = new Map(dialogs.value).set(id, withLocal(synced, localDialogs.get(id)));
-    if (encrypted.has(id)) {
+    if (hasCiphertext(id)) {
       if (reset || more || events.length) hooks.onMissedEvents?.(); // In case its live events were missed.
     } else if (item!.info?.type !== 'TRIBE') {
       // Tribes are skipped because their posts are always fetched on demand.
@@ -722,6 +725,8 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     awaitsEvent,
     watchConversation,
     invalidate,
+    listener,
+    applySynced,
     applyDecrypted,
     reloadLog,
     showLocalDialog,

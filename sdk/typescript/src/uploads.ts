@@ -1,12 +1,14 @@
 // The stages of an upload: converting a file, encrypting it, and transferring it. KithClient loads this module and
 // the tus library with its first upload.
 
+import { fromBase64 } from './base64.ts';
 import type { KithClient } from './client.ts';
 import type { Core } from './core.ts';
 import { checkEncrypted, encryptionRequired } from './encrypted-chats.ts';
 import { encryptedPrefix, isEncryptedFile } from './encrypted-refs.ts';
 import { KithError } from './errors.ts';
 import type { UploadOptions } from './files.ts';
+import type { FileEncryption } from './hooks.ts';
 import { noResponse } from './http.ts';
 import { laneOf, type OutboxItem, type PendingFile } from './outbox-item.ts';
 import type { QueuedBlobs } from './queued-blobs.ts';
@@ -129,8 +131,10 @@ async function step(uploads: Uploads, item: OutboxItem, index: number, options: 
   // The chat may have become encrypted while the client was offline, so sync first.
   if (kith.status.peek() !== 'online') throw noResponse();
   const { source, blob } = await open(uploads, item, index);
-  if (part.secret) return encryptionOf(core).step(item, index, source, options);
-  if (part.encrypt || (item.method === 'Messages.Send' && (await checkEncrypted(core, laneOf(item)!)))) {
+  if (core.hooks.native) {
+    if (await core.hooks.native.upload(item, index, source, options)) return;
+  } else if (part.secret) return encryptionOf(core).step(item, index, source, options);
+  else if (part.encrypt || (item.method === 'Messages.Send' && (await checkEncrypted(core, laneOf(item)!)))) {
     if (!blob) throw encryptionRequired();
     return encrypt(uploads, item, index, blob);
   }
@@ -161,14 +165,9 @@ const openFile = ({ storage }: Core, id: string, size: number): tus.FileSource =
   },
 });
 
-function fromBase64(text: string): Uint8Array {
-  const binary = atob(text);
-  return new Uint8Array(binary.length).map((_, i) => binary.charCodeAt(i));
-}
-
 function encryptionOf({ hooks }: Core) {
   if (!hooks.fileEncryption) throw encryptionRequired();
-  return hooks.fileEncryption;
+  return hooks.fileEncryption as FileEncryption;
 }
 
 async function encryptWithPlugin(core: Core, file: Blob, { mode }: PendingFile): Promise<EncryptedPart> {

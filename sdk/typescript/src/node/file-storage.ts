@@ -12,6 +12,7 @@ import { KithError } from '../errors.ts';
 import { serialQueue } from '../lock.ts';
 import type { Storage } from '../storage.ts';
 import { lockDirectory } from './directory-lock.ts';
+import { syncDirectory, syncFile } from './sync-file.ts';
 
 /** The file is compacted when it exceeds twice the live data by this many bytes. */
 const compactionSlack = 1 << 20;
@@ -49,6 +50,21 @@ export async function fileStorage(directory: string): Promise<Storage> {
   };
 }
 
+/**
+ * readFileStorage returns a read-only snapshot of a storage, which another process may have open. It reports
+ * corruption like `fileStorage`.
+ */
+export async function readFileStorage(directory: string): Promise<Storage> {
+  const log = new Log(resolve(directory));
+  await log.load({ copyIfCorrupt: false }).catch((cause) => {
+    throw new KithError('storage', `${directory} is inaccessible`, { cause });
+  });
+  return {
+    read: async (prefix, onError) => log.read(prefix, onError),
+    write: () => Promise.reject(new KithError('storage', 'the storage is read-only')),
+  };
+}
+
 class Log {
   readonly #directory: string;
   readonly #path: string;
@@ -64,7 +80,7 @@ class Log {
     this.#path = join(directory, 'kith.log');
   }
 
-  async load() {
+  async load({ copyIfCorrupt = true } = {}) {
     const bytes = await readFile(this.#path).catch((error) => {
       if (error.code !== 'ENOENT') throw error;
     });
@@ -73,7 +89,7 @@ class Log {
     for (const batch of batches.filter(Array.isArray))
       for (const [key, value] of batch) this.#apply([key, JSON.stringify(value)]);
     if (typeof count === 'number' && count <= batches.length && batches.every(Array.isArray)) return;
-    const cause = await copyFile(this.#path, `${this.#path}.corrupt`).catch((error) => error);
+    const cause = copyIfCorrupt && (await copyFile(this.#path, `${this.#path}.corrupt`).catch((error) => error));
     this.#unreported = new KithError('storage', `${this.#path} was corrupt, so some data may be lost`, { cause });
   }
 
@@ -127,14 +143,14 @@ class Log {
     const bytes = Buffer.concat(lines.map((line) => Buffer.from(line)));
     try {
       await writeFile(temporary, bytes, { mode: 0o600 });
-      await sync(temporary, 'r+');
+      await syncFile(temporary);
     } catch (error) {
       await rm(temporary, { force: true });
       throw error;
     }
     await this.#closeFile();
     await rename(temporary, this.#path);
-    if (process.platform !== 'win32') await sync(this.#directory, 'r');
+    await syncDirectory(this.#directory);
     this.#file = await open(this.#path, 'a');
     this.#fileSize = bytes.length;
   }
@@ -144,11 +160,6 @@ class Log {
     this.#file = undefined;
     await file?.close();
   }
-}
-
-async function sync(path: string, flags: string) {
-  const file = await open(path, flags);
-  await file.sync().finally(() => file.close());
 }
 
 const checksum = (json: string) => createHash('sha256').update(json).digest('hex').slice(0, checksumLength);

@@ -1,0 +1,93 @@
+// Puts the native engine between a client and its connection.
+
+import type { KithClient } from '../client.ts';
+import { withEpoch, withoutLocalTargets } from '../epoch.ts';
+import type { Method } from '../methods.ts';
+import { httpMethods } from '../tables.gen.ts';
+import type { Event } from '../types.ts';
+import { createAttachments, type Ask } from './attachments.ts';
+import { applyChatUpdate, applyDeviceStatus, type State } from './chats.ts';
+import type { ChatEvent, Output } from './exchange.ts';
+import { Host, toError } from './host.ts';
+import { storeName, type Runtime } from './runtime.ts';
+import { runTransfer } from './transfers.ts';
+
+/** chatOf returns the ID of a chat's channel, or 0 for any other. */
+const chatOf = (channel = '') => (channel.startsWith('c:') ? Number(channel.slice(2)) : 0);
+
+/** Attached is a running engine. After `close`, the client's calls fail, so that none bypasses the engine. */
+export interface Attached {
+  ask: Ask;
+  close(): Promise<void>;
+}
+
+export async function attach(kith: KithClient, runtime: Runtime, state: State): Promise<Attached> {
+  const { core } = kith;
+  const { hooks, sync } = core;
+  const { event: onEvent, signal: onSignal } = sync.listener;
+
+  const ask: Ask = async (method, request) => {
+    const { body = {}, error, pass } = await (await opened).request(method, request);
+    if (error) throw await core.toError({ ...error, detail: toError(error).message });
+    return pass ? undefined : body;
+  };
+
+  async function route(method: Method, request: object, send = () => kith.callServer(method, request as never)) {
+    const response = await ask(method, withEpoch(method, withoutLocalTargets(request), kith.epoch));
+    // The events that arrive before a reply must be applied before it.
+    return response ?? send().finally(async () => (await opened).idle());
+  }
+
+  function applyEvent({ conversation_id: chat, event, signal }: ChatEvent) {
+    if (signal) onSignal(chat ? ({ ...event, channel: `c:${chat}` } as Event) : event);
+    else onEvent(chat ? `c:${chat}` : '', event);
+  }
+
+  function onOutput(output: Output) {
+    if (output.event) applyEvent(output.event);
+    if (output.state) applyDeviceStatus(core, state, output.state);
+    if (output.chat) applyChatUpdate(core, state, output.chat);
+    if (output.error) core.onError(toError(output.error));
+  }
+
+  async function open(): Promise<Host> {
+    const key = await runtime.storeKey();
+    const host = await Host.start(runtime, storeName(kith.tenant, kith.userId), false, {
+      now: core.now,
+      call: (method, body) => kith.callServer(method as Method, body as never),
+      transfer: (transfer, files, signal) =>
+        runTransfer(kith, transfer, files, { signal, onProgress: transfer.upload ? reportProgress : () => {} }),
+      readSource,
+      onOutput,
+      onError: core.onError,
+    });
+    try {
+      await host.open(kith.userId, key);
+      return host;
+    } catch (error) {
+      await host.close();
+      throw error;
+    }
+  }
+
+  const { upload, download, readSource, reportProgress } = createAttachments(core, ask, runtime.toBlob);
+  hooks.native = { upload };
+  hooks.fileEncryption = { download };
+  hooks.onEncryptedEvent = undefined;
+  hooks.onMissedEvents = undefined;
+  hooks.route = (method, request, send) =>
+    httpMethods[method] === false ? undefined : route(method, request, send as () => Promise<never>);
+  const opened = open();
+  const host = await opened;
+  sync.listener.event = (channel, event) => host.send({ event: { conversation_id: chatOf(channel), event } });
+  sync.listener.signal = (event) =>
+    host.send({ event: { conversation_id: chatOf(event.channel), event, signal: true } });
+  const unsubscribe = core.connection.connected.subscribe((connected) => host.send({ connected }));
+  return {
+    ask,
+    close() {
+      unsubscribe();
+      return host.close();
+    },
+  };
+}
