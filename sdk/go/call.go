@@ -53,9 +53,18 @@ func (c *Client) call(ctx context.Context, method api.MethodInfo, req, resp prot
 	if err := c.checkRequest(req); err != nil {
 		return err
 	}
-	if err := c.refusePlaintext(ctx, method, req); err != nil {
+	if c.opts.Encryption != nil && !method.Open {
+		if pass, err := c.callEngine(ctx, method.Name, req, resp); !pass {
+			return err
+		}
+	} else if err := c.refusePlaintext(ctx, method, req); err != nil {
 		return err
 	}
+	return c.callServer(ctx, method, req, resp)
+}
+
+// callServer sends a request as it is.
+func (c *Client) callServer(ctx context.Context, method api.MethodInfo, req, resp proto.Message) error {
 	timed, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if method.Open {
@@ -153,7 +162,9 @@ func (c *Client) withHTTP(ctx context.Context, request func(transport.HTTP) erro
 func (c *Client) OpenDirect(ctx context.Context, userID string) (chatID uint64, err error) {
 	if c.Status().Get() == Connecting {
 		for _, chat := range c.Chats().Get() {
-			if d := chat.Dialog; userID != "" && d.Peer == userID && !isRequest(d) && !d.GetInfo().GetEncrypted() {
+			d := chat.Dialog
+			canSend := !chat.Encrypted || c.opts.Encryption != nil && int64(chat.ID) > 0 // A secret chat's ID is negative.
+			if userID != "" && d.Peer == userID && !isRequest(d) && canSend {
 				return chat.ID, nil
 			}
 		}

@@ -29,7 +29,7 @@ type Chat struct {
 	LastMessage *Message        // nil if there is none
 	Dialog      *api.DialogItem // the type, settings, read markers and more
 	IsRequest   bool            // a message request; see Client.Accept and Client.Decline
-	Encrypted   bool            // end-to-end encrypted, so sending fails with the reason "encryption_required"
+	Encrypted   bool            // end-to-end encrypted; see Options.Encryption
 
 	// The app's own data, which its backend sets. Each is empty if the chat has none.
 	ExternalID string // such as "booking:1042"
@@ -136,6 +136,7 @@ func (c *Client) chatChanged(id uint64) {
 		v.changed.notify()
 		v.streams.changed.notify()
 		c.needReactions.fire()
+		c.needDecrypted.fire()
 	}
 	c.logOf(id).trim(limit)
 	if c.threads[id] != nil {
@@ -162,11 +163,10 @@ func (c *Client) dropChat(id uint64) {
 
 // dropCache removes everything that a full sync can restore. c.mu must be held.
 func (c *Client) dropCache() {
-	for id := range c.chats {
-		c.dropChat(id)
-	}
-	for id := range c.views {
-		c.dropChat(id)
+	for _, id := range slices.AppendSeq(slices.Collect(maps.Keys(c.chats)), maps.Keys(c.views)) {
+		if !c.isLocalChat(id) {
+			c.dropChat(id)
+		}
 	}
 	for id, t := range c.threads {
 		t.read = 0

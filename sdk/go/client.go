@@ -7,7 +7,7 @@
 //
 // Errors have the type [*Error], except that a canceled operation returns its context's error.
 //
-// The SDK does not implement end-to-end encryption, and refuses to send plaintext to an encrypted chat.
+// For end-to-end encryption, see package e2ee. Without it, a client refuses to send to an encrypted chat.
 package kith
 
 import (
@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"kith.example/sdk/go/api"
+	"kith.example/sdk/go/e2ee/enginepb"
 	"kith.example/sdk/go/transport"
 )
 
@@ -57,6 +58,8 @@ type Options struct {
 	// Storage holds the cache and the outbox. The default is in memory, and is lost on exit. A token for another
 	// user erases the cache, and sets the outbox aside until its user returns. The caller closes it after closing the client.
 	Storage Storage
+	// Encryption turns end-to-end encryption on, such as e2ee.In("keys"). See [Client.Encryption].
+	Encryption *EncryptionOptions
 	// OnError receives the errors of background work, such as a full disk. It can be called concurrently, and
 	// before Open returns. It must not call Close or SignOut.
 	OnError func(*Error)
@@ -94,7 +97,7 @@ type Client struct {
 
 	needSync, needSend, needSave, needHistory, needSubscribe, needProbe trigger
 	needConnect, needPause, needReport, needReactions, needDelivery     trigger
-	needCatchUp, needThreads, needStreams                               trigger
+	needCatchUp, needThreads, needStreams, needDecrypted                trigger
 
 	mu         sync.Mutex // guards the fields below, and everything that they point to
 	status     Status
@@ -116,6 +119,7 @@ type Client struct {
 	duringSync []Event // live events, which may be newer than the running sync's responses
 	unsaved    changes
 	lifecycle
+	encryptionState
 
 	threads     map[uint64]*thread     // by the thread's ID
 	threadLists map[uint64]*threadList // by the chat's ID
@@ -129,6 +133,9 @@ type Client struct {
 
 // Open loads the stored chats and outbox, and connects in the background. It succeeds while offline.
 // ctx applies only to Open itself. Call [Client.Close] to stop the client.
+//
+// If another client uses the encryption store, Open fails with the reason "store_in_use". If that store is corrupt or
+// has another key, Open succeeds, so that the app can sign out. Options.OnError gets the cause, and all calls fail with it.
 func Open(ctx context.Context, opts Options) (*Client, error) {
 	if err := opts.normalize(); err != nil {
 		return nil, err
@@ -140,7 +147,16 @@ func Open(ctx context.Context, opts Options) (*Client, error) {
 	}
 	if err := c.identifyOwner(ctx); err != nil {
 		c.cancel()
+		c.workers.Wait()
 		return nil, err
+	}
+	if err := c.openEngine(ctx); hasReason(err, reasonStoreInUse) {
+		c.cancel()
+		c.workers.Wait()
+		return nil, err
+	}
+	if opts.Encryption != nil {
+		c.workers.Go(func() { c.work(c.ctx, c.needDecrypted, 0, c.fillEncryptedTimelines) })
 	}
 	c.expire()
 	c.workers.Go(c.stayConnected)
@@ -182,6 +198,11 @@ func (o *Options) normalize() error {
 	if o.Token == "" && o.GetToken == nil {
 		return newError(CodeInvalid, "one of Token, GetToken and Auth is required")
 	}
+	if o.Encryption != nil {
+		if err := o.Encryption.check(); err != nil {
+			return err
+		}
+	}
 	if o.Storage == nil {
 		o.Storage = &MemoryStorage{}
 	}
@@ -209,6 +230,8 @@ func newClient(opts Options) *Client {
 		acknowledged: map[uint64][]*queued{}, unencrypted: map[uint64]bool{}, needProbe: newTrigger(), needCatchUp: newTrigger(),
 		threads: map[uint64]*thread{}, threadLists: map[uint64]*threadList{}, needThreads: newTrigger(), needStreams: newTrigger(),
 	}
+	c.needDecrypted = newTrigger()
+	c.encrypted = map[uint64]*enginepb.ChatUpdate{}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.transfers, c.cancelTransfers = context.WithCancel(c.ctx)
 	return c
@@ -261,8 +284,9 @@ func (c *Client) Close() error {
 	return c.save()
 }
 
-// SignOut signs this device out, stops the client, and erases the cache, the outbox and the [Auth] session.
-// If the server is unreachable, the data is still erased, but the device stays in the user's list of devices.
+// SignOut signs this device out, stops the client, and erases the cache, the outbox, the [Auth] session, and the
+// encryption keys and history. If the server is unreachable, the data is still erased, but the device stays in the
+// user's list of devices.
 func (c *Client) SignOut(ctx context.Context) error {
 	c.clearMemory(false) // Before stopping, so that the watchers' final values are empty.
 	c.stop(SignedOut)
@@ -308,7 +332,7 @@ func (c *Client) eraseIfRevoked() {
 // erase deletes the user's data from a stopped client.
 func (c *Client) erase(keepOutbox bool) error {
 	c.clearMemory(keepOutbox)
-	err := c.save()
+	err := errors.Join(c.eraseEngineStore(), c.save())
 	if c.opts.Auth != nil {
 		err = errors.Join(err, c.opts.Auth.forget())
 	}
@@ -324,6 +348,7 @@ func (c *Client) clearMemory(keepOutbox bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if keepOutbox {
+		c.stopEngine()
 		c.dropCache()
 	} else {
 		c.dropUser()

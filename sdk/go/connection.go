@@ -103,6 +103,7 @@ func (c *Client) connect(ctx context.Context, token string, known *map[string]tr
 		c.conn = conn
 		c.connErr = nil
 		c.disconnect = cancel
+		c.tellConnected(true)
 		clear(c.unencrypted)
 		c.invalidateThreads(0) // Signals are not recovered.
 		for id := range c.views {
@@ -140,6 +141,7 @@ func (c *Client) connect(ctx context.Context, token string, known *map[string]tr
 	c.mu.Lock()
 	synced = c.status == Online
 	c.conn = nil
+	c.tellConnected(false)
 	c.setStatus(Connecting)
 	c.mu.Unlock()
 	conn.Close()

@@ -59,5 +59,5 @@ func (c *Client) isEncrypted(chatID uint64) (encrypted, known bool) {
 }
 
 func encryptionRequired() *Error {
-	return &Error{Code: CodeInvalid, Reason: "encryption_required", Message: "the chat is end-to-end encrypted, which this SDK does not support"}
+	return &Error{Code: CodeInvalid, Reason: "encryption_required", Message: "the chat is end-to-end encrypted, and Options.Encryption is not set"}
 }

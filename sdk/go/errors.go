@@ -34,6 +34,7 @@ const (
 	CodeOffline    Code = "offline"     // no response arrived, so the request may have taken effect
 	CodeStorage    Code = "storage"     // the storage or a local file is full, corrupt or unreadable
 	CodeOutboxFull Code = "outbox_full" // see Options.MaxOutbox
+	CodeBlocked    Code = "blocked"     // an encrypted chat cannot send yet; see Encryption.Device and Encryption.Chats
 )
 
 // An Error is a failure reported by the server or the SDK. Use [errors.As] to get it.
@@ -58,7 +59,7 @@ func ErrorOf(err error) *Error { return toError(err) }
 
 func newError(code Code, format string, args ...any) *Error {
 	err := fmt.Errorf(format, args...)
-	retryable := code == CodeOffline || code == CodeExhausted || code == CodeOverloaded || code == CodeUnknown
+	retryable := code == CodeOffline || code == CodeExhausted || code == CodeOverloaded || code == CodeUnknown || code == CodeBlocked
 	return &Error{Code: code, Message: err.Error(), Retryable: retryable, cause: errors.Unwrap(err)}
 }
 
@@ -96,7 +97,9 @@ func storageError(err error) error {
 
 func hasCode(err error, code Code) bool { return err != nil && toError(err).Code == code }
 
+func hasReason(err error, reason string) bool { return err != nil && toError(err).Reason == reason }
+
 func isRetryable(err error) bool { return err != nil && toError(err).Retryable }
 
 // isUnreachable reports whether a request needs a part of the cluster that is down. Other chats may still work.
-func isUnreachable(err error) bool { return err != nil && toError(err).Reason == "cluster_unreachable" }
+func isUnreachable(err error) bool { return hasReason(err, "cluster_unreachable") }

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/sdk/go/api"
+	"kith.example/sdk/go/e2ee/enginepb"
 )
 
 // The prefixes of channel names.
@@ -103,13 +104,23 @@ func (c *Client) receive(channel string, data []byte) {
 		return
 	}
 	chatID := chatOfChannel(cmp.Or(channel, raw.Channel))
-	e := decodeEvent(chatID, raw)
+	if c.opts.Encryption == nil {
+		c.applyEvent(decodeEvent(chatID, raw), channel == "")
+		return
+	}
+	event := &enginepb.ChatEvent{ConversationId: chatID, Event: raw, Signal: channel == ""}
+	c.tellEngine(&enginepb.Input{Type: &enginepb.Input_Event{Event: event}})
+}
+
+// applyEvent applies a publication or a signal. c.mu must be held.
+func (c *Client) applyEvent(e Event, isSignal bool) {
+	chatID := e.ChatID
 	switch e.Body.(type) {
 	case *api.ThreadChanged, *api.ActivityChanged, *api.MessageRevoked, *api.MessagesExpired, *api.MessagesHidden:
 		c.invalidateThreads(chatID)
 	}
 	switch {
-	case channel == "":
+	case isSignal:
 		c.applySignal(e)
 	case chatID == 0:
 		c.needSync.fire()

@@ -59,6 +59,8 @@ func (c *Client) SendFile(chatID uint64, file File, content *api.Content) (id st
 
 // Upload uploads a file, such as a profile photo, and returns its ref. It resumes after brief network failures. If it
 // fails after the upload has started, it still returns the ref: set File.Ref to continue later.
+//
+// Upload never encrypts. For an encrypted chat, use [Client.SendFile].
 func (c *Client) Upload(ctx context.Context, file File) (ref string, err error) {
 	u, err := newUpload(file)
 	if err == nil {
@@ -78,19 +80,26 @@ func (c *Client) Download(ctx context.Context, w io.Writer, m Message) error {
 // DownloadRef is like [Client.Download] for any file, such as a thumbnail, a profile photo or part of an album.
 // See docs/files.md for the query parameters.
 func (c *Client) DownloadRef(ctx context.Context, w io.Writer, ref string, query url.Values) error {
-	var offset int64
-	return publicError(ctx, c.transfer(ctx, &offset, func(ctx context.Context, h transport.HTTP, progress io.Writer) error {
-		body, err := h.Download(ctx, "/v1/files/"+url.PathEscape(ref)+"?"+query.Encode(), offset)
+	if isEncryptedRef(ref) {
+		return c.downloadEncrypted(ctx, w, ref)
+	}
+	return publicError(ctx, c.download(ctx, "/v1/files/"+url.PathEscape(ref)+"?"+query.Encode(), 0, writerFunc(func(p []byte) (int, error) {
+		n, err := w.Write(p)
+		return n, storageError(err)
+	})))
+}
+
+// download writes the file at target to w, from offset on.
+func (c *Client) download(ctx context.Context, target string, offset int64, w io.Writer) error {
+	return c.transfer(ctx, &offset, func(ctx context.Context, h transport.HTTP, progress io.Writer) error {
+		body, err := h.Download(ctx, target, offset)
 		if err != nil {
 			return err
 		}
-		n, err := io.Copy(writerFunc(func(p []byte) (int, error) {
-			n, err := w.Write(p)
-			return n, storageError(err)
-		}), io.TeeReader(body, progress))
+		n, err := io.Copy(w, io.TeeReader(body, progress))
 		offset += n
 		return errors.Join(err, body.Close())
-	}))
+	})
 }
 
 func newUpload(file File) (u upload, err error) {
@@ -109,10 +118,7 @@ func newUpload(file File) (u upload, err error) {
 }
 
 // uploadItem uploads an outbox item's file. It stops if the item is discarded.
-func (c *Client) uploadItem(ctx context.Context, q *queued) (ref string, err error) {
-	if err := c.refusePlaintext(ctx, q.Method, q.request); err != nil {
-		return "", err
-	}
+func (c *Client) uploadItem(ctx context.Context, q *queued) (*api.Media, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() { // Exits when ctx is canceled.
@@ -122,12 +128,19 @@ func (c *Client) uploadItem(ctx context.Context, q *queued) (ref string, err err
 			}
 		}
 	}()
+	if c.opts.Encryption != nil {
+		if media, err := c.uploadEncrypted(ctx, q); media != nil || err != nil {
+			return media, err
+		}
+	} else if err := c.refusePlaintext(ctx, q.Method, q.request); err != nil {
+		return nil, err
+	}
 	u := *q.Upload
-	err = c.upload(ctx, &u, func() error {
+	err := c.upload(ctx, &u, func() error {
 		_, err := c.updateItem(q.ID, func(q *queued) { q.Upload = new(u) })
 		return err
 	})
-	return u.Ref, err
+	return &api.Media{Ref: u.Ref}, err
 }
 
 // upload sends the part of a file that the server lacks. It calls created after it sets u.Ref.
@@ -139,8 +152,8 @@ func (c *Client) upload(ctx context.Context, u *upload, created func() error) er
 	defer func() { _ = file.Close() }() // The file was only read.
 	var offset int64
 	return c.transfer(ctx, &offset, func(ctx context.Context, h transport.HTTP, progress io.Writer) (err error) {
-		if info, err := file.Stat(); err != nil || info.Size() != u.Size || !info.ModTime().Equal(u.Modified) {
-			return newError(CodeInvalid, "%s changed before it was uploaded", u.Path)
+		if err := u.checkUnchanged(file.Stat()); err != nil {
+			return err
 		}
 		if u.Ref != "" {
 			offset, err = h.UploadOffset(ctx, "/v1/uploads/"+u.Ref)
@@ -150,16 +163,37 @@ func (c *Client) upload(ctx context.Context, u *upload, created func() error) er
 				err = created()
 			}
 		}
-		if err == nil && offset < u.Size {
-			rest := io.NewSectionReader(file, offset, u.Size-offset)
-			err = h.AppendUpload(ctx, "/v1/uploads/"+u.Ref, offset, rest.Size(), io.TeeReader(rest, progress))
+		if err == nil {
+			err = appendRest(ctx, h, "/v1/uploads/"+u.Ref, io.NewSectionReader(file, 0, u.Size), offset, progress)
 		}
-		resumable := []int{http.StatusRequestTimeout, http.StatusConflict, http.StatusLocked, http.StatusInsufficientStorage}
-		if e, ok := errors.AsType[*transport.Error](err); ok && slices.Contains(resumable, e.Status) {
-			return newError(CodeOverloaded, "%w", err)
-		}
-		return err
+		return resumableError(err)
 	})
+}
+
+// checkUnchanged takes the result of a Stat of the file.
+func (u *upload) checkUnchanged(info os.FileInfo, err error) error {
+	if err != nil || info.Size() != u.Size || !info.ModTime().Equal(u.Modified) {
+		return newError(CodeInvalid, "%s changed before it was uploaded", u.Path)
+	}
+	return nil
+}
+
+// appendRest uploads a file from offset on.
+func appendRest(ctx context.Context, h transport.HTTP, target string, file *io.SectionReader, offset int64, progress io.Writer) error {
+	if offset >= file.Size() {
+		return nil
+	}
+	rest := io.NewSectionReader(file, offset, file.Size()-offset)
+	return h.AppendUpload(ctx, target, offset, rest.Size(), io.TeeReader(rest, progress))
+}
+
+// resumableError makes an upload's error retryable if the upload can continue.
+func resumableError(err error) error {
+	resumable := []int{http.StatusRequestTimeout, http.StatusConflict, http.StatusLocked, http.StatusInsufficientStorage}
+	if e, ok := errors.AsType[*transport.Error](err); ok && slices.Contains(resumable, e.Status) {
+		return newError(CodeOverloaded, "%w", err)
+	}
+	return err
 }
 
 // transfer repeats attempt while it fails with retryable errors and *offset grows. An attempt is canceled if it writes

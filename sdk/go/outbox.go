@@ -150,7 +150,7 @@ func (c *Client) enqueue(method api.MethodInfo, req proto.Message, file *upload)
 	if err := c.checkRequest(req); err != nil {
 		return "", err
 	}
-	if encrypted, _ := c.isEncrypted(chatOf(req)); encrypted && mayHavePlaintext(method, req) {
+	if encrypted, _ := c.isEncrypted(chatOf(req)); encrypted && c.opts.Encryption == nil && mayHavePlaintext(method, req) {
 		return "", encryptionRequired()
 	}
 	c.mu.Lock()

@@ -48,8 +48,8 @@ func (c *Client) sendOutbox(ctx context.Context) {
 	})
 }
 
-// awaitOutbox waits until the server has answered the items that are pending now, except for uploads and the items
-// behind them. On a slow link, a sync's response would delay those answers.
+// awaitOutbox waits until the server has answered the items that are pending now, except for blocked items, uploads
+// and the items behind them. On a slow link, a sync's response would delay those answers.
 func (c *Client) awaitOutbox(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, outboxWait)
 	defer cancel()
@@ -60,7 +60,7 @@ func (c *Client) awaitOutbox(ctx context.Context) {
 		if q.Upload != nil && q.Error == nil {
 			uploading[chatOf(q.request)] = true
 		}
-		awaited[q.ID] = !uploading[chatOf(q.request)] && !c.awaitsEpoch()
+		awaited[q.ID] = !uploading[chatOf(q.request)] && !c.awaitsEpoch() && !c.isBlocked(chatOf(q.request))
 	}
 	c.mu.Unlock()
 	pending := Observable[bool]{c, c.ctx, &c.outboxChanged, func() bool {
@@ -76,7 +76,8 @@ func (c *Client) awaitOutbox(ctx context.Context) {
 // deliver sends an item until it succeeds, fails permanently or is discarded, or until ctx is done. Each attempt
 // holds one of the slots.
 func (c *Client) deliver(ctx context.Context, id string, slots chan struct{}) {
-	for failures := 0; ctx.Err() == nil; c.backOff(ctx, &failures) {
+	for failures := 0; ctx.Err() == nil; {
+		_, unblocked := c.Encryption().Device().next() // Any change of the device or of a chat's status closes it.
 		select {
 		case slots <- struct{}{}:
 		case <-ctx.Done():
@@ -94,6 +95,14 @@ func (c *Client) deliver(ctx context.Context, id string, slots chan struct{}) {
 		if isUnreachable(err) && !c.HasUnavailableChats().Get() {
 			c.needSync.fire()
 		}
+		if !hasCode(err, CodeBlocked) {
+			unblocked = nil
+		}
+		select {
+		case <-time.After(c.nextBackoff(&failures)):
+		case <-unblocked:
+		case <-ctx.Done():
+		}
 	}
 }
 
@@ -104,7 +113,7 @@ func shouldWait(err error) bool {
 
 // attempt sends an item once. For a message, it returns the seq.
 func (c *Client) attempt(ctx context.Context, id string) (seq uint64, err error) {
-	q, err := c.prepare(ctx, id)
+	q, isFirst, err := c.prepare(ctx, id)
 	if q == nil || err != nil {
 		return 0, err
 	}
@@ -117,40 +126,52 @@ func (c *Client) attempt(ctx context.Context, id string) (seq uint64, err error)
 		resp = &emptypb.Empty{}
 	}
 	err = c.sendItem(ctx, q, resp)
+	if isFirst && hasCode(err, CodeBlocked) { // Nothing was sent, so the item can wait beyond retryWindow.
+		if _, failure := c.updateItem(id, func(q *queued) { q.SentAt = time.Time{} }); failure != nil {
+			return 0, failure
+		}
+	}
 	return sent.Seq, err
 }
 
-// prepare uploads an item's file, and records the first attempt. It returns nil if the item is gone. If the storage
-// is full, the item must wait: without the record, it could be sent again after the server forgets its ID.
-func (c *Client) prepare(ctx context.Context, id string) (*queued, error) {
+// prepare uploads an item's file, and records the first attempt. It returns nil if the item is gone or has failed. If the
+// storage is full, the item must wait: without the record, it could be sent again after the server forgets its ID.
+func (c *Client) prepare(ctx context.Context, id string) (q *queued, isFirst bool, err error) {
 	c.mu.Lock()
-	q := c.findItem(id)
+	q = c.findItem(id)
 	restored := q != nil && q.After > c.headOf(q)
 	c.mu.Unlock()
 	switch {
+	case q == nil || q.Error != nil:
+		return nil, false, nil
 	case restored && !q.SentAt.IsZero():
-		return c.updateItem(id, func(q *queued) { q.After = c.headOf(q) })
-	case q == nil || !q.SentAt.IsZero():
-		return q, nil
+		q, err = c.updateItem(id, func(q *queued) { q.After = c.headOf(q) })
+		return q, false, err
+	case !q.SentAt.IsZero():
+		return q, false, nil
 	}
 	req := q.request
-	if q.Upload != nil {
-		ref, err := c.uploadItem(ctx, q)
+	if q.Upload != nil && !isEncryptedRef(mediaOf(req.(*api.SendRequest).Content).Ref) {
+		uploaded, err := c.uploadItem(ctx, q)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		req = proto.Clone(req)
-		mediaOf(req.(*api.SendRequest).Content).Ref = ref
+		proto.Merge(mediaOf(req.(*api.SendRequest).Content), uploaded)
 	}
 	if err := ctx.Err(); err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	return c.updateItem(id, func(q *queued) {
+	q, err = c.updateItem(id, func(q *queued) {
 		// Round strips the monotonic clock, which may stop while the device sleeps.
 		q.SentAt = c.opts.Now().Round(0)
 		q.After = c.headOf(q)
 		q.request = req
 	})
+	if q != nil && q.Error != nil { // See refuseQueued.
+		return nil, false, err
+	}
+	return q, true, err
 }
 
 // headOf returns the last known seq of an item's chat. c.mu must be held.
@@ -166,7 +187,7 @@ func (c *Client) finish(id string, seq uint64, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	q := c.findItem(id)
-	if q == nil {
+	if q == nil || q.Error != nil && seq == 0 { // See refuseQueued.
 		return
 	}
 	q = new(*q)

@@ -150,9 +150,23 @@ func (c *Client) encodeKey(key string) []byte {
 		return encodeItem(c.findItem(key[len(outboxPrefix):]))
 	case strings.HasPrefix(key, chatPrefix):
 		id, _ := strconv.ParseUint(key[len(chatPrefix):], 10, 64) // chatKey formatted it.
-		return encodeChat(c.chats[id])
+		return encodeChat(c.storedChat(id))
 	}
 	return nil
+}
+
+// storedChat returns the part of a chat that belongs in the cache, or nil. c.mu must be held.
+func (c *Client) storedChat(id uint64) *chat {
+	ch := c.chats[id]
+	if ch == nil || c.isLocalChat(id) {
+		return nil
+	}
+	if c.isEngineChat(id) {
+		ch = new(*ch)
+		ch.dialog = withoutContent(ch.dialog)
+		ch.restart(ch.through)
+	}
+	return ch
 }
 
 // load reads the storage. It runs before the workers start, so it takes no locks.
@@ -175,7 +189,9 @@ func (c *Client) load() error {
 			ch := decodeChat(value)
 			cacheOK = cacheOK && ch != nil && values[cursorKey] != nil
 			if cacheOK {
-				c.chats[ch.dialog.ConversationId] = ch
+				id := ch.dialog.ConversationId
+				c.chats[id] = ch
+				c.chats[id] = c.storedChat(id) // A client without encryption may have stored ciphertext.
 			}
 		case strings.HasPrefix(key, outboxPrefix):
 			if q := decodeItem(value); q != nil && key == outboxPrefix+q.ID {

@@ -107,10 +107,10 @@ func (c *Client) applyReactionCounts(chatID uint64, signal *api.ReactionCountsCh
 // refreshReactions fetches one batch of stale reactions for each open timeline.
 func (s *session) refreshReactions(ctx context.Context) (unreachable error) {
 	s.mu.Lock()
-	open := slices.Collect(maps.Keys(s.views))
+	open := slices.DeleteFunc(slices.Collect(maps.Keys(s.views)), s.isEngineChat)
 	s.mu.Unlock()
 	for _, chatID := range open {
-		if err := s.fetchReactions(ctx, chatID); isUnreachable(err) {
+		if err := s.fetchReactions(ctx, chatID, &s.reactionBatch); isUnreachable(err) {
 			unreachable = err
 		} else if err != nil {
 			return err
@@ -119,26 +119,28 @@ func (s *session) refreshReactions(ctx context.Context) (unreachable error) {
 	return unreachable
 }
 
-func (s *session) fetchReactions(ctx context.Context, chatID uint64) error {
+// fetchReactions fetches up to *batch stale reactions, and lowers *batch if the server requires that.
+func (c *Client) fetchReactions(ctx context.Context, chatID uint64, batch *int) error {
 	stale := map[uint64]int{}
-	s.mu.Lock()
-	log := s.logOf(chatID)
+	c.mu.Lock()
+	log := c.logOf(chatID)
 	ownReactions := log.ownReactions
 	for _, m := range slices.Backward(log.messages) {
-		if m.staleReactions > 0 && len(stale) < s.reactionBatch {
+		if m.staleReactions > 0 && len(stale) < *batch {
 			stale[m.Seq] = m.staleReactions
 		}
 	}
-	online := s.status == Online
-	s.mu.Unlock()
-	if encrypted, _ := s.isEncrypted(chatID); encrypted || !online || len(stale) == 0 {
+	ch := c.chats[chatID]
+	isReadable := c.isEngineChat(chatID) || c.status == Online && (ch == nil || !ch.dialog.GetInfo().GetEncrypted())
+	c.mu.Unlock()
+	if !isReadable || len(stale) == 0 {
 		return nil
 	}
-	resp, err := Call(ctx, s.Client, api.ReactionsList, &api.ListReactionsRequest{ConversationId: chatID, Seqs: slices.Sorted(maps.Keys(stale))})
+	resp, err := Call(ctx, c, api.ReactionsList, &api.ListReactionsRequest{ConversationId: chatID, Seqs: slices.Sorted(maps.Keys(stale))})
 	switch {
 	case (hasCode(err, CodeTooLarge) || hasCode(err, CodeInvalid)) && len(stale) > 1: // The tenant has a small history_page.
-		s.reactionBatch = len(stale) / 2
-		s.needReactions.fire()
+		*batch = len(stale) / 2
+		c.needReactions.fire()
 		return nil
 	case err != nil && !hasCode(err, CodeNotFound) && !hasCode(err, CodeDenied) && !hasCode(err, CodeUnsupported):
 		return err
@@ -147,8 +149,8 @@ func (s *session) fetchReactions(ctx context.Context, chatID uint64) error {
 	for _, m := range resp.GetMessages() {
 		found[m.Seq] = reactionsOf(m.Counts, m.Mine)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if log.ownReactions != ownReactions { // The response may be older than the user's change.
 		return nil
 	}
@@ -160,6 +162,6 @@ func (s *session) fetchReactions(ctx context.Context, chatID uint64) error {
 			}
 		})
 	}
-	s.chatChanged(chatID)
+	c.chatChanged(chatID)
 	return nil
 }

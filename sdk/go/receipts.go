@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"kith.example/sdk/go/api"
+	"kith.example/sdk/go/e2ee/enginepb"
 )
 
 // Delivery is reported for deliveryBatch chats per deliveryPause, which leaves most of the user's rate limit to the app.
@@ -41,7 +42,7 @@ func (ch *chat) receiptOf(m *Message, me string) Receipt {
 	return ReceiptSent
 }
 
-// unreportedDelivery returns the seq to report as delivered, or 0. This SDK cannot receive encrypted messages.
+// unreportedDelivery returns the seq to report as delivered, or 0.
 // A full sync does not count, because it would take a request for each chat.
 func (ch *chat) unreportedDelivery() uint64 {
 	d := ch.dialog
@@ -49,17 +50,23 @@ func (ch *chat) unreportedDelivery() uint64 {
 	if len(ch.messages) > 0 {
 		seq = max(seq, ch.messages[len(ch.messages)-1].Seq)
 	}
-	if d.Peer == "" || isRequest(d) || d.GetInfo().GetEncrypted() || seq <= max(d.GetState().GetDelivered(), d.GetState().GetRead()) {
+	if d.Peer == "" || isRequest(d) || seq <= max(d.GetState().GetDelivered(), d.GetState().GetRead()) {
 		return 0
 	}
 	return seq
+}
+
+// canDeliver reports whether the device can read a chat's messages, and the server knows the chat. c.mu must be held.
+func (c *Client) canDeliver(ch *chat) bool {
+	isReady := c.device.GetState() == enginepb.DeviceStatus_READY
+	return !ch.dialog.GetInfo().GetEncrypted() || isReady && !c.isLocalChat(ch.dialog.ConversationId)
 }
 
 func (c *Client) reportDeliveries(ctx context.Context) (unreachable error) {
 	seqs := map[uint64]uint64{}
 	c.mu.Lock()
 	for id, ch := range c.chats {
-		if seq := ch.unreportedDelivery(); seq > 0 && c.status == Online && len(seqs) < deliveryBatch {
+		if seq := ch.unreportedDelivery(); seq > 0 && c.status == Online && c.canDeliver(ch) && len(seqs) < deliveryBatch {
 			seqs[id] = seq
 		}
 	}

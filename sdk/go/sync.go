@@ -79,10 +79,10 @@ func (c *Client) applyPage(ctx context.Context, page *api.SyncResponse, done boo
 		names[card.UserId] = displayName(card)
 	}
 	for _, change := range page.Dialogs {
-		if change.Left || change.Dialog == nil {
-			c.dropChat(change.Dialog.GetConversationId())
-		} else {
+		if id := change.Dialog.GetConversationId(); !change.Left && change.Dialog != nil {
 			c.applyChange(change, names)
+		} else if !c.isLocalChat(id) {
+			c.dropChat(id)
 		}
 	}
 	c.adoptEpoch(page)
@@ -190,6 +190,7 @@ func (c *Client) applyChange(change *api.SyncedDialog, names map[string]string) 
 		ch.messages = nil
 		ch.floor = 0
 	}
+	c.overlayEncrypted(ch)
 	ch.applyUnsentRead(c.owner.User)
 	c.chatChanged(id)
 }

@@ -51,6 +51,7 @@ func (c *Client) Timeline(chatID uint64) *Timeline {
 	t.ctx, t.cancel = context.WithCancel(c.ctx)
 	t.view.timelines++
 	c.needHistory.fire()
+	c.needDecrypted.fire()
 	c.needReactions.fire()
 	c.needStreams.fire()
 	c.needSubscribe.fire()
@@ -182,20 +183,35 @@ func (c *Client) matchSent(chatID uint64) {
 
 // fillTimelines loads history until each open timeline has a page of messages.
 func (c *Client) fillTimelines(ctx context.Context) (err error) {
-	var short []uint64
+	var open []uint64
 	c.mu.Lock()
 	for id := range c.views {
-		if log := c.logOf(id); c.status == Online && log.floor > 0 && len(log.messages) < historyPage {
-			short = append(short, id)
+		if c.status == Online && !c.isEngineChat(id) {
+			open = append(open, id)
 		}
 	}
 	c.mu.Unlock()
-	for _, id := range short {
-		if failure := c.loadOlder(ctx, id); failure == nil {
-			c.needHistory.fire()
-		} else if !hasCode(failure, CodeNotFound) && !hasCode(failure, CodeDenied) { // The next sync removes such a chat.
-			err = errors.Join(err, failure)
-		}
+	for _, id := range open {
+		err = errors.Join(err, c.fillTimeline(ctx, id))
+	}
+	return err
+}
+
+// fillTimeline loads a page if a timeline is short, and then schedules another check.
+func (c *Client) fillTimeline(ctx context.Context, chatID uint64) error {
+	c.mu.Lock()
+	log := c.logOf(chatID)
+	isShort := log.floor > 0 && len(log.messages) < historyPage
+	c.mu.Unlock()
+	if !isShort {
+		return nil
+	}
+	err := c.loadOlder(ctx, chatID)
+	if err == nil {
+		c.needHistory.fire()
+	}
+	if hasCode(err, CodeNotFound) || hasCode(err, CodeDenied) { // The next sync removes such a chat.
+		return nil
 	}
 	return err
 }

@@ -74,6 +74,9 @@ func (c *Client) token(ctx context.Context) (string, error) {
 	if err := c.setOwner(claims.identity); err != nil {
 		return "", err
 	}
+	if c.openEngine(ctx) != nil && ctx.Err() != nil { // An engine that cannot open fails each call instead.
+		return "", ctx.Err()
+	}
 	return t.current, nil
 }
 
@@ -165,6 +168,7 @@ func (c *Client) restoreOutbox(stored map[string][]byte) {
 // dropUser disconnects, and deletes the cache and the outbox. c.store and c.mu must be held.
 func (c *Client) dropUser() {
 	c.disconnect()
+	c.stopEngine()
 	c.owner = identity{}
 	c.outbox = nil
 	c.dropCache()

@@ -49,12 +49,15 @@ func (c *Client) work(ctx context.Context, t trigger, pause time.Duration, task 
 	}
 }
 
-// backOff counts a failure, and waits for a random time whose upper bound doubles with each failure.
-func (c *Client) backOff(ctx context.Context, failures *int) {
+// backOff waits for nextBackoff.
+func (c *Client) backOff(ctx context.Context, failures *int) { sleep(ctx, c.nextBackoff(failures)) }
+
+// nextBackoff counts a failure, and returns a random delay whose upper bound doubles with each failure.
+func (c *Client) nextBackoff(failures *int) time.Duration {
 	const maxDoublings = 16 // Prevents overflow.
 	*failures++
 	limit := min(c.opts.MaxBackoff, c.opts.MinBackoff<<min(*failures, maxDoublings))
-	sleep(ctx, c.opts.MinBackoff+rand.N(limit-c.opts.MinBackoff+1))
+	return c.opts.MinBackoff + rand.N(limit-c.opts.MinBackoff+1)
 }
 
 // sleep waits for d, and reports false if ctx ended first.
