@@ -15,6 +15,9 @@ const mebibyte = 2 ** 20;
 let sdk, server, backups;
 let users = 0;
 
+/** The IDs of the files that each user has sent. */
+const uploads = new Map();
+
 before(async () => {
   backups = await mkdtemp(join(tmpdir(), 'kith-backups-'));
   const allowClear = 'tenants.demo.policy.revoke_direct_by_either=true';
@@ -58,7 +61,9 @@ async function sendsFile(client, chat, name, size = 1000) {
   await client.kith.sendFile(chat, bytes, { name });
   await until(true, async () => (await textsOf(client, chat)).includes(name));
   const { seq, body } = await find(client, chat, name);
-  return { bytes, seq, ref: body.content.file.media.ref };
+  const { ref } = body.content.file.media;
+  uploads.set(client.user, [...(uploads.get(client.user) ?? []), ref.replace('kith-encrypted-', '')]);
+  return { bytes, seq, ref };
 }
 
 const stores = (client, files, waiting = 0) =>
@@ -72,7 +77,15 @@ async function assertOpens(client, { ref, bytes }) {
   assert.ok(bytes.equals(Buffer.from(await blob.arrayBuffer())), 'the file has other bytes');
 }
 
-const expireFilesOf = ({ user }) => server.runCommand('files', 'remove', `--user=${user}`, '--tenant=demo', '--yes');
+/** expireFilesOf removes a user's uploads from the server. The command returns before they are gone. */
+async function expireFilesOf({ user, token }) {
+  server.runCommand('files', 'remove', `--user=${user}`, '--tenant=demo', '--yes');
+  const headers = { Authorization: `Bearer ${token}` };
+  for (const id of uploads.get(user)) {
+    const url = `http://127.0.0.1:${server.port}/v1/encrypted-files/${id}`;
+    await until(false, async () => (await fetch(url, { method: 'HEAD', headers })).ok);
+  }
+}
 
 async function restart(client) {
   await client.kith.close();
@@ -95,7 +108,7 @@ test("both devices keep a file that nobody has opened, after the server's copy i
   const file = await sendsFile(ann, chat, 'photo');
   await stores(bob, 1);
   assert.doesNotMatch(ann.sent.join(), /encrypted-files/, 'the sender has downloaded its own file');
-  expireFilesOf(ann);
+  await expireFilesOf(ann);
   for (const client of [ann, bob]) {
     await restart(client);
     await assertOpens(client, file);
@@ -137,7 +150,7 @@ test('a file that has expired or was changed fails alone', async (t) => {
   const { ann, bob, chat } = await twoUsers(t);
   await bob.kith.close();
   const expired = await sendsFile(ann, chat, 'expired');
-  expireFilesOf(ann);
+  await expireFilesOf(ann);
   const [changed, whole] = [await sendsFile(ann, chat, 'changed'), await sendsFile(ann, chat, 'whole')];
   bob.onFile = async (response) =>
     response.url.endsWith(changed.ref.slice(-32))
@@ -177,7 +190,7 @@ test('with full storage, messages arrive and files open, and freeing space resum
   await bob.encryption.freeStorage(chat);
   await stores(bob, 1);
   assert.equal(bob.encryption.isStorageFull.value, false);
-  expireFilesOf(ann);
+  await expireFilesOf(ann);
   await assertOpens(bob, file);
   await assert.rejects(bob.kith.download({ ref: old.ref }), { reason: 'file_expired' });
   await has(bob, chat, 'old', 'new', 'text');
@@ -196,7 +209,7 @@ test('the files of a message request are downloaded once it is accepted', async 
 test('a history of version 1.0 opens, and gets the files that the server still has', async (t) => {
   const { ann, bob, chat } = await twoUsers(t);
   await sendsFile(ann, chat, 'expired');
-  expireFilesOf(ann);
+  await expireFilesOf(ann);
   const file = await sendsFile(ann, chat, 'kept');
   await has(bob, chat, 'expired', 'kept');
   await until(0, async () => (await bob.encryption.storageUsage()).waiting);
@@ -208,7 +221,7 @@ test('a history of version 1.0 opens, and gets the files that the server still h
   );
   await bob.open();
   await stores(bob, 1);
-  expireFilesOf(ann);
+  await expireFilesOf(ann);
   await has(bob, chat, 'expired', 'kept');
   await assertOpens(bob, file);
 });
