@@ -41,7 +41,7 @@ export type {
   Unsaved,
 } from './encryption/engine/api.ts';
 export type { BackupOptions, BackupProblem, BackupStatus, Restored } from './encryption/backup.ts';
-export type { CommonEncryption };
+export type { CommonEncryption, ReadableFile } from './encryption/common.ts';
 export { createLinkKey, type LinkKey } from './encryption/link.ts';
 export { isEncryptionSupported, type OpenFile };
 

@@ -17,7 +17,9 @@ export interface SqliteDatabase {
 }
 
 // secure_delete overwrites deleted messages, which would otherwise stay in the file's free pages.
+// busy_timeout, in ms, lets a push preview read the encryption store while a client writes to it.
 const setup = `
+  PRAGMA busy_timeout = 5000;
   PRAGMA synchronous = FULL;
   PRAGMA secure_delete = ON;
   CREATE TABLE IF NOT EXISTS kith (key TEXT PRIMARY KEY, value TEXT NOT NULL);`;

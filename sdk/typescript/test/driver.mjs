@@ -1,10 +1,11 @@
 // The driver for the conformance suite. See ../../conformance/README.md.
 
 import { readFile, writeFile } from 'node:fs/promises';
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { KithAuth, KithClient, KithError, randomId } from '@kith/sdk';
 import { fileStorage } from '@kith/sdk/node';
+import { createEncryption } from '@kith/sdk/node/encryption';
 
 const print = (line) => process.stdout.write(`${JSON.stringify(line)}\n`);
 const mapValues = (map, convert) => Object.fromEntries([...map].map(([key, value]) => [key, convert(value)]));
@@ -18,7 +19,16 @@ function formatMessage({ id, seq, sender, text, status, error, reactions, receip
   return { id, seq, sender, text, status, reactions, receipt, error: error && formatError(error) };
 }
 
-let kith, disk, isFull, timelines, users, errors, events, threadList;
+const formatEncryption = ({ status, chats }) => ({
+  device: status.value,
+  chats: mapValues(chats.value, ({ block, members = [], newMembers = [] }) => ({
+    blocked: block?.reason ?? '',
+    members,
+    new_members: newMembers,
+  })),
+});
+
+let kith, encryption, disk, isFull, timelines, users, errors, events, threadList;
 
 const keysContaining = async (text) =>
   [...(await disk.read(''))].filter(([, value]) => JSON.stringify(value).includes(text)).map(([key]) => key);
@@ -42,6 +52,7 @@ const commands = {
     user_id,
     stay_connected,
     default_backoff,
+    encryption: isEncrypted,
   }) {
     threadList = undefined;
     [isFull, timelines, users, errors, events] = [false, new Map(), new Map(), [], new Set()];
@@ -50,8 +61,10 @@ const commands = {
     const storage = { ...disk, write: (changes) => (isFull ? Promise.reject(new Error('disk full')) : write(changes)) };
     const auth = sign_in && new KithAuth({ url, storage });
     if (sign_in?.name) await auth.signInWithPassword(sign_in.name, sign_in.password).catch(closeAndThrow);
+    encryption = isEncrypted ? createEncryption({ directory: join(dir, 'encryption') }) : undefined;
     kith = await KithClient.open({
       url,
+      plugins: encryption && [encryption],
       storage,
       token,
       auth,
@@ -98,7 +111,9 @@ const commands = {
     threads: threadList?.threads.value,
     errors,
     events: [...events],
+    encryption: encryption && formatEncryption(encryption),
   }),
+  engine: ({ method, request = {} }) => encryption.engine(method, request),
   open_direct: async ({ user }) => ({ chat: await kith.openDirect(user) }),
   watch({ chat, tail }) {
     const timeline = kith.timeline(chat);
@@ -141,8 +156,8 @@ const commands = {
   typing: ({ chat }) => kith.sendTyping(chat),
   watch_user: ({ user }) => void users.set(user, kith.watchUser(user)),
   register_push: ({ token }) => kith.registerPush({ provider: 'FCM', token }),
-  async create_group({ name }) {
-    return { chat: (await kith.call('Groups.Create', { request_id: randomId(), name })).conversation_id };
+  async create_group({ name, encrypted }) {
+    return { chat: (await kith.call('Groups.Create', { request_id: randomId(), name, encrypted })).conversation_id };
   },
   sign_in_methods: () => kith.call('SignIn.Methods', {}),
   storage_full: ({ full }) => void (isFull = full),

@@ -19,12 +19,21 @@ type EngineMethods = Pick<
   | 'evidence'
 >;
 
+/** ReadableFile is a decrypted file that is read by range, so that it need not fit in memory. */
+export interface ReadableFile {
+  size: number;
+  /** read returns the bytes from `start` up to `end`. Reading forward is fastest. */
+  read(start: number, end: number): Promise<Uint8Array<ArrayBuffer>>;
+}
+
 /** CommonEncryption is what the plugin offers on every platform. Its methods reject with a KithError. */
 export interface CommonEncryption extends Plugin, EngineMethods {
   /** A user's first device becomes `ready` by itself. Later ones are `locked` until they are linked. */
   readonly status: ReadonlySignal<DeviceState>;
   /** The encrypted and secret chats by ID. They say who can read a chat, and why it cannot send. */
   readonly chats: ReadonlySignal<ReadonlyMap<number, ChatState>>;
+  /** openFile opens an attachment for reading by range. It fails like KithClient.download. */
+  openFile(ref: string): Promise<ReadableFile>;
   /** markRecoveryKeySaved keeps the identity even if the user signs out of all devices. */
   markRecoveryKeySaved(): Promise<void>;
   /** isRecoveryKeySaved reports whether any device has called `markRecoveryKeySaved`. It needs a connection. */

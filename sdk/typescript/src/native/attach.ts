@@ -5,7 +5,7 @@ import { withEpoch, withoutLocalTargets } from '../epoch.ts';
 import type { Method } from '../methods.ts';
 import { httpMethods } from '../tables.gen.ts';
 import type { Event } from '../types.ts';
-import { createAttachments, type Ask } from './attachments.ts';
+import { createUploads, download, type Ask } from './attachments.ts';
 import { applyChatUpdate, applyDeviceStatus, type State } from './chats.ts';
 import type { ChatEvent, Output } from './exchange.ts';
 import { Host, toError } from './host.ts';
@@ -70,9 +70,9 @@ export async function attach(kith: KithClient, runtime: Runtime, state: State): 
     }
   }
 
-  const { upload, download, readSource, reportProgress } = createAttachments(core, ask, runtime.toBlob);
+  const { upload, readSource, reportProgress } = createUploads(core, ask);
   hooks.native = { upload };
-  hooks.fileEncryption = { download };
+  hooks.fileEncryption = { download: (ref, signal) => download(ask, ref, signal) };
   hooks.onEncryptedEvent = undefined;
   hooks.onMissedEvents = undefined;
   hooks.route = (method, request, send) =>

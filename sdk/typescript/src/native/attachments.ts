@@ -1,7 +1,8 @@
 // Passes the files of messages to the native engine, and reads them from it.
 
-import { toBase64 } from '../base64.ts';
+import { fromBase64, toBase64 } from '../base64.ts';
 import type { Core } from '../core.ts';
+import type { ReadableFile } from '../encryption/common.ts';
 import { KithError } from '../errors.ts';
 import type { NativeHooks } from '../hooks.ts';
 import { noResponse } from '../http.ts';
@@ -10,7 +11,9 @@ import { readBytes } from '../queued-files.ts';
 import type { FileSource, TransferOptions } from '../tus.ts';
 import type { Media, SendRequest } from '../types.ts';
 import { withPart } from '../uploader.ts';
-import type { Runtime } from './runtime.ts';
+
+/** The limit of Engine.ReadFile, in bytes. */
+const maxReadSize = 1 << 20;
 
 /** Ask returns the engine's response, or undefined if the request has nothing to hide. */
 export type Ask = (method: string, request: object) => Promise<unknown>;
@@ -46,7 +49,7 @@ function withUploaded(item: OutboxItem, index: number, { ref, mime, bytes }: Med
   return withPart({ ...item, request }, index, { as: ref, ref, done: true });
 }
 
-export function createAttachments({ outbox }: Core, ask: Ask, toBlob: Runtime['toBlob']) {
+export function createUploads({ outbox }: Core, ask: Ask) {
   /** The unanswered requests of Engine.Upload, by their ID, which is also their source. */
   const uploads = new Map<string, Upload>();
 
@@ -85,29 +88,46 @@ export function createAttachments({ outbox }: Core, ask: Ask, toBlob: Runtime['t
   async function readSource(name: string, offset: number, size: number): Promise<string> {
     const file = uploads.get(name)?.file;
     if (!file) throw new KithError('storage', 'cannot read the file');
-    const data = new Uint8Array(Math.max(0, Math.min(size, file.size - offset)));
-    for (let filled = 0; filled < data.length;) {
-      const part = (await readBytes(file, offset + filled)).subarray(0, data.length - filled);
-      if (!part.length) throw new KithError('storage', 'cannot read the file');
-      data.set(part, filled);
-      filled += part.length;
-    }
-    return toBase64(data);
+    return toBase64(await readRange(offset, Math.min(offset + size, file.size), (at) => readBytes(file, at)));
   }
 
-  async function download(ref: string, signal?: AbortSignal): Promise<Blob> {
-    const chunks: string[] = [];
-    for (let offset = 0; ;) {
-      const part = await orAbort(ask('Engine.ReadFile', { ref, offset }), signal);
-      const { data = '', bytes = 0 } = part as { data?: string; bytes?: number };
-      chunks.push(data);
-      offset += decodedLength(data);
-      if (offset >= bytes) return toBlob(chunks);
-      if (!data) throw new KithError('storage', 'the file is incomplete');
-    }
-  }
-
-  return { upload, reportProgress, readSource, download };
+  return { upload, reportProgress, readSource };
 }
 
-const decodedLength = (base64: string) => Math.floor((base64.replace(/=?=$/, '').length * 3) / 4);
+/** openFile downloads a file unless the device has it, and opens it for reading by range. */
+export async function openFile(ask: Ask, ref: string, signal?: AbortSignal): Promise<ReadableFile> {
+  const readPart = async (offset: number, size: number) =>
+    (await orAbort(ask('Engine.ReadFile', { ref, offset, size }), signal)) as { data?: string; bytes?: number };
+  const { bytes: size = 0 } = await readPart(0, 1);
+  return {
+    size,
+    read: (start, end) =>
+      readRange(start, Math.min(end, size), async (offset, length) => {
+        const { data = '' } = await readPart(offset, Math.min(length, maxReadSize));
+        return fromBase64(data);
+      }),
+  };
+}
+
+export async function download(ask: Ask, ref: string, signal?: AbortSignal): Promise<Blob> {
+  const { size, read } = await openFile(ask, ref, signal);
+  const bytes = await read(0, size);
+  try {
+    return new Blob([bytes]);
+  } catch (cause) {
+    throw new KithError('invalid', "React Native's Blob cannot hold a decrypted file; use openFile", { cause });
+  }
+}
+
+/** readRange joins the parts that `read` returns, which can have any length. */
+async function readRange(start: number, end: number, read: (offset: number, size: number) => Promise<Uint8Array>) {
+  const bytes = new Uint8Array(Math.max(0, end - start));
+  for (let filled = 0; filled < bytes.length;) {
+    const missing = bytes.length - filled;
+    const part = (await read(start + filled, missing)).subarray(0, missing);
+    if (!part.length) throw new KithError('storage', 'cannot read the file');
+    bytes.set(part, filled);
+    filled += part.length;
+  }
+  return bytes;
+}

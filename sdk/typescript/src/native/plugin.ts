@@ -8,6 +8,7 @@ import { KithError } from '../errors.ts';
 import type { Plugin } from '../options.ts';
 import { randomId } from '../token.ts';
 import { attach, type Attached } from './attach.ts';
+import { openFile, type Ask } from './attachments.ts';
 import { createState } from './chats.ts';
 import type { EngineCall } from './exchange.ts';
 import { storeName, type Runtime } from './runtime.ts';
@@ -30,11 +31,20 @@ export interface NativeEncryption extends CommonEncryption {
   backUp(options?: { days?: number }): Promise<BackupResult>;
   /** engine invokes a method of the service Engine, as in `engine('Unlock', { recovery_key })`. */
   engine: EngineCall;
+  /**
+   * deleteUnreadableStore deletes the keys and the history for which `KithClient.open` has failed with
+   * `wrong_store_key` or `store_corrupt`. The device is then locked. Ask the user first.
+   */
+  deleteUnreadableStore(): Promise<void>;
 }
+
+const unreadableReasons: unknown[] = ['wrong_store_key', 'store_corrupt'];
 
 export function createPlugin(runtime: Runtime): NativeEncryption {
   const state = createState();
   let current: { kith: KithClient; attached: Promise<Attached> } | undefined;
+  /** The name of the store that has last failed to open, if no retry can succeed. */
+  let unreadable: string | undefined;
 
   function requireClient() {
     if (!current) throw new KithError('offline', 'the plugin has no open client');
@@ -53,35 +63,42 @@ export function createPlugin(runtime: Runtime): NativeEncryption {
   const plugin: Plugin = async (kith) => {
     if (current) throw new KithError('invalid', 'another client uses this plugin');
     const name = storeName(kith.tenant, kith.userId);
+    unreadable = undefined;
     current = { kith, attached: attach(kith, runtime, state) };
-    const { close } = await current.attached.catch((error) => {
+    const { close } = await current.attached.catch((error: KithError) => {
+      if (unreadableReasons.includes(error.reason)) unreadable = name;
       detach();
       throw error;
     });
     return { close: () => close().finally(detach), erase: () => runtime.deleteStore(name) };
   };
-  const engine: EngineCall = async (method, request) =>
-    (await requireClient().attached).ask(`Engine.${method}`, request) as never;
-  return Object.assign(
-    plugin,
-    state,
-    { engine },
-    createMethods(engine, () => requireClient().kith),
-  );
+
+  async function deleteUnreadableStore() {
+    if (!unreadable) throw new KithError('invalid', 'no store has failed to open');
+    await runtime.deleteStore(unreadable);
+    unreadable = undefined;
+  }
+
+  const ask: Ask = async (method, request) => (await requireClient().attached).ask(method, request);
+  const methods = createMethods(ask, () => requireClient().kith);
+  return Object.assign(plugin, state, methods, { deleteUnreadableStore });
 }
 
-/** unless returns a function that turns an error with one of the codes or reasons into undefined. */
+/** unless returns a function that turns an error with a code or reason into undefined. */
 const unless = (expected: string) => (error: KithError) => {
   if (error.reason !== expected && error.code !== expected) throw error;
   return undefined;
 };
 
-type Methods = Omit<NativeEncryption, 'status' | 'chats' | 'isRecoveryKeyUnsaved' | 'engine'>;
+type Methods = Omit<NativeEncryption, 'status' | 'chats' | 'isRecoveryKeyUnsaved' | 'deleteUnreadableStore'>;
 
 /** createMethods gives the engine's methods the names and shapes that they have in browsers. */
-function createMethods(engine: EngineCall, client: () => KithClient): Methods {
+function createMethods(ask: Ask, client: () => KithClient): Methods {
+  const engine: EngineCall = (method, request) => ask(`Engine.${method}`, request) as never;
   const run = async (...args: Parameters<EngineCall>) => void (await engine(...args));
   return {
+    engine,
+    openFile: (ref) => openFile(ask, ref),
     recoveryKey: async () => (await engine('RecoveryKey', {})).recovery_key,
     markRecoveryKeySaved: () => run('ConfirmRecoveryKey', {}),
     async isRecoveryKeySaved() {

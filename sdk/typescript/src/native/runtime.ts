@@ -11,8 +11,6 @@ export interface Runtime {
   deleteStore(name: string): Promise<void>;
   /** storeKey returns the 32 bytes that seal the rows. Without them, the engine keeps its key in the store. */
   storeKey(): Promise<Uint8Array | undefined>;
-  /** toBlob joins chunks in base64. */
-  toBlob(chunks: string[]): Promise<Blob>;
 }
 
 /** Engine is an instance of the native engine. The host waits for each call before it makes the next. */
@@ -44,8 +42,8 @@ export interface FileDirectory {
 export const storeKeyLength = 32;
 
 /** requireStoreKey rejects a key of the wrong length. An empty one would silently leave the store unprotected. */
-export function requireStoreKey(key: Uint8Array | undefined) {
-  if (key !== undefined && (!(key instanceof Uint8Array) || key.length !== storeKeyLength))
+export function requireStoreKey(key: unknown) {
+  if (!(key instanceof Uint8Array) || key.length !== storeKeyLength)
     throw new KithError('invalid', `key must have ${storeKeyLength} bytes`);
 }
 

@@ -1,6 +1,6 @@
 // The types that the entry points for Node.js and React Native export.
 
-export type { CommonEncryption } from '../encryption/common.ts';
+export type { CommonEncryption, ReadableFile } from '../encryption/common.ts';
 export type {
   ChatState,
   DeviceState,

@@ -37,7 +37,7 @@ export async function previewMessage(options: EncryptionOptions & PreviewRequest
 
 function createRuntime({ directory, key }: EncryptionOptions): Runtime {
   if (!directory) throw new KithError('invalid', 'directory is required');
-  requireStoreKey(key);
+  if (key !== undefined) requireStoreKey(key);
   const root = resolve(directory);
   const pathOf = (name: string) => join(root, createHash('sha256').update(name).digest('hex'));
   return {
@@ -45,6 +45,5 @@ function createRuntime({ directory, key }: EncryptionOptions): Runtime {
     openStore: (name, { readOnly }) => openStore(pathOf(name), readOnly),
     deleteStore: (name) => rm(pathOf(name), { recursive: true, force: true }),
     storeKey: async () => key,
-    toBlob: async (chunks) => new Blob(chunks.map((chunk) => Buffer.from(chunk, 'base64'))),
   };
 }
