@@ -7,6 +7,8 @@ import { ListCell } from './accessibility.js';
 import { ChatAvatar } from './avatar.js';
 import { useSettings } from './context.js';
 import { Label, Placeholder, styles as common } from './controls.js';
+import { Covered } from './covered.js';
+import { DeviceNotice, useEncryptionPage } from './encryption/notices.js';
 import { formatListTime, previewOf, titleOf, useAuthorName } from './format.js';
 import { OrphanedMessages, StatusBanner } from './status.js';
 
@@ -47,23 +49,27 @@ export function ChatList(props: ChatListProps) {
     },
     [select, renderRow, renderPreview],
   );
+  const { page, openPage, closePage } = useEncryptionPage();
   return (
-    <View style={[common.fill, { backgroundColor: theme.background }]}>
-      <StatusBanner onSignIn={onSignIn} />
-      <OrphanedMessages />
-      {chats.length ? (
-        <FlashList
-          aria-label={strings.chats}
-          data={chats}
-          CellRendererComponent={ListCell}
-          keyExtractor={keyOf}
-          renderItem={renderItem}
-          maintainVisibleContentPosition={keepScrollOffset}
-        />
-      ) : (
-        <Placeholder text={isSynced ? strings.noChats : strings.loading} />
-      )}
-    </View>
+    <Covered by={page} onBack={closePage}>
+      <View style={[common.fill, { backgroundColor: theme.background }]}>
+        <StatusBanner onSignIn={onSignIn} />
+        <DeviceNotice openPage={openPage} />
+        <OrphanedMessages />
+        {chats.length ? (
+          <FlashList
+            aria-label={strings.chats}
+            data={chats}
+            CellRendererComponent={ListCell}
+            keyExtractor={keyOf}
+            renderItem={renderItem}
+            maintainVisibleContentPosition={keepScrollOffset}
+          />
+        ) : (
+          <Placeholder text={isSynced ? strings.noChats : strings.loading} />
+        )}
+      </View>
+    </Covered>
   );
 }
 

@@ -2,11 +2,15 @@ import type { Chat, KithClient } from '@kith/sdk';
 import { hasPermission } from '@kith/sdk/dialog';
 import { useChat, useKith, useOnline, useSignal, useStatus, useTimeline, useUser } from '@kith/sdk/react';
 import { useEffect, useMemo, useState, type ReactNode } from 'react';
-import { BackHandler, Platform, StyleSheet, View, type ViewStyle } from 'react-native';
+import { StyleSheet, View } from 'react-native';
 import { ChatAvatar } from './avatar.js';
 import { useSettings } from './context.js';
 import { Header, IconButton, Label, Placeholder, styles as common, TextButton, type Action } from './controls.js';
 import { Conversation, Screen, useOpenedId } from './conversation.js';
+import { Covered } from './covered.js';
+import { ChatNotices, useEncryptionPage, type OpenPage } from './encryption/notices.js';
+import { SafetyNumberView } from './encryption/safety-number-view.js';
+import { useDeviceState, useOptionalEncryption } from './encryption/state.js';
 import { titleOf, useAuthorName } from './format.js';
 import type { MessageListProps } from './message-list.js';
 import { blockAction, leaveAction, reportAction, unblockAction } from './moderation.js';
@@ -37,10 +41,11 @@ export function ChatView({ chatId, userId, ...props }: ChatViewProps) {
   const client = useKith();
   const { strings } = useSettings();
   const isSynced = useStatus() === 'online';
+  const canEncrypt = Boolean(useOptionalEncryption());
   // openDirect would accept a message request, so it waits for the chat list, and runs only if that lacks the chat.
   const knownId = useSignal(
     client.chats,
-    (chats) => chats.find((c) => userId && c.peer === userId && !c.encrypted)?.id,
+    (chats) => chats.find((c) => userId && c.peer === userId && c.id > 0 && (canEncrypt || !c.encrypted))?.id,
   );
   const [hadChat, setHadChat] = useState<string>();
   if (knownId && hadChat !== userId) setHadChat(userId);
@@ -63,52 +68,36 @@ export function ChatView({ chatId, userId, ...props }: ChatViewProps) {
 function OpenChat(props: CommonProps & { chat: Chat }) {
   const { chat, initialText, renderHeader, threads = true, onBack, onOpenThread, onSignIn, ...list } = props;
   const [threadSeq, setThreadSeq] = useState<number>();
-  useEffect(() => {
-    if (!threadSeq || Platform.OS !== 'android') return;
-    const subscription = BackHandler.addEventListener('hardwareBackPress', () => {
-      setThreadSeq(undefined);
-      return true;
-    });
-    return () => subscription.remove();
-  }, [threadSeq]);
-  const header = <ChatHeader chat={chat} onBack={onBack} />;
+  const { page, openPage, closePage } = useEncryptionPage();
+  const header = <ChatHeader chat={chat} onBack={onBack} openPage={openPage} />;
   const footer = useFooter(chat);
   const { type, comments } = chat.dialog.info ?? {};
   const hasThreads = threads && !chat.encrypted && (type === 'GROUP' || (type === 'CHANNEL' && comments));
   const openThread = (seq: number) => (onOpenThread ? onOpenThread({ chatId: chat.id, seq }) : setThreadSeq(seq));
+  const closeThread = () => setThreadSeq(undefined);
+  const thread = threadSeq && (
+    <ThreadView {...list} chatId={chat.id} seq={threadSeq} onSignIn={onSignIn} onBack={closeThread} />
+  );
   return (
-    <View style={common.fill}>
-      {/* The chat stays mounted below its thread, so that it keeps its scroll position. */}
-      <View style={[common.fill, threadSeq !== undefined && styles.covered]} aria-hidden={threadSeq !== undefined}>
-        <Screen>
-          {renderHeader ? renderHeader(chat, header) : header}
-          <StatusBanner onSignIn={onSignIn} />
-          <Conversation
-            {...list}
-            chatId={chat.id}
-            isFocused={list.isFocused !== false && !threadSeq}
-            initialText={initialText}
-            footer={footer}
-            onOpenThread={hasThreads ? openThread : undefined}
-          />
-        </Screen>
-      </View>
-      {threadSeq && (
-        <View style={StyleSheet.absoluteFill}>
-          <ThreadView
-            {...list}
-            chatId={chat.id}
-            seq={threadSeq}
-            onSignIn={onSignIn}
-            onBack={() => setThreadSeq(undefined)}
-          />
-        </View>
-      )}
-    </View>
+    <Covered by={page ?? thread} onBack={page ? closePage : closeThread}>
+      <Screen>
+        {renderHeader ? renderHeader(chat, header) : header}
+        <StatusBanner onSignIn={onSignIn} />
+        <ChatNotices chat={chat} openPage={openPage} />
+        <Conversation
+          {...list}
+          chatId={chat.id}
+          isFocused={list.isFocused !== false && !thread && !page}
+          initialText={initialText}
+          footer={footer}
+          onOpenThread={hasThreads ? openThread : undefined}
+        />
+      </Screen>
+    </Covered>
   );
 }
 
-function ChatHeader({ chat, onBack }: { chat: Chat; onBack?(): void }) {
+function ChatHeader({ chat, onBack, openPage }: { chat: Chat; onBack?(): void; openPage: OpenPage }) {
   const menus = useMenu();
   const { strings } = menus;
   const { id, peer } = chat;
@@ -120,6 +109,8 @@ function ChatHeader({ chat, onBack }: { chat: Chat; onBack?(): void }) {
   const members =
     chat.dialog.info?.type === 'GROUP' || chat.dialog.info?.type === 'CHANNEL' ? chat.dialog.info.members : 0;
   const canLeave = useCanLeave(Boolean(members));
+  const hasSafetyNumber = useDeviceState() === 'ready' && chat.encrypted;
+  const showSafetyNumber = () => openPage((page) => <SafetyNumberView userId={peer!} {...page} />);
 
   function subtitle() {
     if (typist) return peer ? strings.typing : strings.userTyping(typistName);
@@ -130,7 +121,8 @@ function ChatHeader({ chat, onBack }: { chat: Chat; onBack?(): void }) {
   // Even if only the backend changes members, the user can leave to avoid someone whom they have blocked.
   const hasBlocked = (): boolean => menus.client.state.people.knownPeople().some((person) => person.blocked);
   const actions = () => [
-    reportAction(menus, { conversation_id: id, user_id: peer }),
+    peer && hasSafetyNumber ? { label: strings.safetyNumber, onPress: showSafetyNumber } : undefined,
+    reportAction(menus, { conversation_id: id > 0 ? id : undefined, user_id: peer }),
     peer && !isBlocked ? blockAction(menus, peer, title) : undefined,
     members && (canLeave || hasBlocked()) ? leaveAction(menus, id, title) : undefined,
   ];
@@ -174,6 +166,7 @@ function useCanLeave(isNeeded: boolean): boolean {
 function useFooter(chat: Chat): ReactNode {
   const { client, strings, run, sheet } = useMenu();
   const peer = useUser(chat.peer);
+  const device = useDeviceState();
   const footer = (text: string, ...actions: Action[]) => (
     <Footer text={text} actions={actions}>
       {sheet}
@@ -186,7 +179,7 @@ function useFooter(chat: Chat): ReactNode {
       { label: strings.decline, destructive: true, onPress: () => run(client.decline(chat.id)) },
       { label: strings.accept, onPress: () => run(client.accept(chat.id)) },
     );
-  if (chat.encrypted) return footer(strings.encryptedChat);
+  if (chat.encrypted && device === 'unavailable') return footer(strings.encryptedChat);
   return hasPermission(chat.dialog, 'send') && !peer?.gone ? undefined : footer(strings.readOnly);
 }
 
@@ -208,8 +201,6 @@ function Footer({ text, actions, children }: { text: string; actions: Action[]; 
 }
 
 const styles = StyleSheet.create({
-  // In a browser, this also takes the covered chat out of the tab order.
-  covered: { opacity: 0, visibility: 'hidden' } as ViewStyle,
   footer: { alignItems: 'center', padding: 12, borderTopWidth: 1 },
   actions: { flexDirection: 'row', flexWrap: 'wrap', gap: 24 },
 });

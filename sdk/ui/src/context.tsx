@@ -1,7 +1,9 @@
 import type { KithClient } from '@kith/sdk';
+import type { CommonEncryption } from '@kith/sdk/encryption';
 import { KithProvider } from '@kith/sdk/react';
 import { createContext, useContext, useMemo, type ReactNode } from 'react';
 import { useColorScheme } from 'react-native';
+import { EncryptionContext } from './encryption/state.js';
 import { defaultPlatform, type Platform } from './platform.js';
 import { defaultStrings, type Strings } from './strings.js';
 import { darkTheme, lightTheme, type Theme } from './theme.js';
@@ -53,9 +55,18 @@ export function SettingsProvider({ children, ...options }: ChatOptions & { child
   return <SettingsContext.Provider value={settings}>{children}</SettingsContext.Provider>;
 }
 
+interface ChatProviderProps extends ChatOptions {
+  client: KithClient;
+  /** The encryption plugin that the client was opened with. Without it, encrypted chats cannot be used. */
+  encryption?: CommonEncryption;
+  children?: ReactNode;
+}
+
 /** ChatProvider makes an open client and the options available to the components and to the SDK's hooks. */
-export const ChatProvider = ({ client, ...props }: ChatOptions & { client: KithClient; children?: ReactNode }) => (
+export const ChatProvider = ({ client, encryption, ...props }: ChatProviderProps) => (
   <KithProvider client={client}>
-    <SettingsProvider {...props} />
+    <EncryptionContext.Provider value={encryption}>
+      <SettingsProvider {...props} />
+    </EncryptionContext.Provider>
   </KithProvider>
 );

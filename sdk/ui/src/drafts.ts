@@ -1,15 +1,25 @@
 // Unsent text, by chat. It is kept in the user's storage, so it survives a restart, and signing out erases it.
+// That storage is not encrypted, so an encrypted chat's draft stays in memory.
 
-import { useKith } from '@kith/sdk/react';
+import { memoryStorage, type KithClient, type Storage } from '@kith/sdk';
+import { useChat, useKith } from '@kith/sdk/react';
 import { useEffect, useRef, useState } from 'react';
 import { AppState } from 'react-native';
 
 /** How long after the last keystroke a draft is stored, in ms. */
 const saveDelay = 500;
 
+const inMemory = new WeakMap<KithClient, Storage>();
+
+function useDraftStorage(chatId: number): Storage {
+  const client = useKith();
+  if (!inMemory.has(client)) inMemory.set(client, memoryStorage());
+  return useChat(chatId)?.encrypted ? inMemory.get(client)! : client.storage;
+}
+
 /** useDraft is like useState. `initial` applies unless there is a stored draft. Remount it for another chat. */
 export function useDraft(chatId: number, initial = '') {
-  const { storage } = useKith();
+  const storage = useDraftStorage(chatId);
   const key = `ui-draft:${chatId}:`;
   const [text, setText] = useState(initial);
   const unsaved = useRef<{ text: string; timer: ReturnType<typeof setTimeout> }>(undefined);

@@ -2,12 +2,16 @@
 
 import { displayName, type Message } from '@kith/sdk';
 import { hasPermission, hasPosts, moderates } from '@kith/sdk/dialog';
+import { isEncryptedFile } from '@kith/sdk/encrypted-refs';
 import { isSafeUrl } from '@kith/sdk/rich-text/spans';
 import type { FilePlace } from '@kith/sdk/types';
 import { useMemo, useRef, useState } from 'react';
-import { Platform, Pressable, Share, StyleSheet, View } from 'react-native';
+import { Pressable, StyleSheet, View } from 'react-native';
 import { useSettings } from './context.js';
-import { Label, sheetClosed, touchSize, type MenuAction } from './controls.js';
+import { Label, touchSize, type MenuAction } from './controls.js';
+import { copyAction } from './copy.js';
+import { readEncrypted, reportOf } from './encryption/messages.js';
+import { useOptionalEncryption } from './encryption/state.js';
 import { fetchLink } from './files.js';
 import { previewOf } from './format.js';
 import type { RowHandlers } from './message-row.js';
@@ -30,6 +34,7 @@ export function useMessageActions(chatId: number, { onReply, onEdit, onOpenThrea
   const menus = useMenu();
   const { client, strings, run, setMenu } = menus;
   const { platform } = useSettings();
+  const encryption = useOptionalEncryption();
   const [photo, setPhoto] = useState<FilePlace>();
 
   function toggleReaction({ seq, reactions }: Message, emoji: string) {
@@ -52,23 +57,15 @@ export function useMessageActions(chatId: number, { onReply, onEdit, onOpenThrea
     ];
   }
 
-  /** React Native has no clipboard of its own, but the system's share sheet can copy. */
-  function copyAction({ text }: Message): MenuAction | false {
-    if (!text) return false;
-    if (Platform.OS !== 'web')
-      return { label: strings.share, onPress: () => run(sheetClosed().then(() => Share.share({ message: text }))) };
-    return (
-      Boolean(navigator.clipboard) && { label: strings.copy, onPress: () => run(navigator.clipboard.writeText(text)) }
-    );
-  }
-
   const unsentActions = (message: Message) => [
     message.error && message.content.text && onEdit && { label: strings.edit, onPress: () => void onEdit(message) },
     { label: strings.delete, destructive: true, onPress: () => run(client.outbox.discard(message.id)) },
   ];
 
   const otherActions = ({ seq, sender }: Message) => [
-    reportAction(menus, { conversation_id: chatId, seq }),
+    encryption?.chats.peek().has(chatId)
+      ? reportAction(menus, () => reportOf(encryption, chatId, seq!, sender), strings.reportDiscloses)
+      : reportAction(menus, { conversation_id: chatId, seq }),
     sender !== '' && blockOrUnblock(sender),
   ];
 
@@ -91,7 +88,7 @@ export function useMessageActions(chatId: number, { onReply, onEdit, onOpenThrea
       actions: [
         onReply && { label: strings.reply, onPress: () => void onReply(message) },
         onOpenThread && { label: strings.replyInThread, onPress: () => void onOpenThread(seq) },
-        copyAction(message),
+        copyAction(message.text, strings, run),
         ...changeActions(message),
       ],
     });
@@ -106,8 +103,10 @@ export function useMessageActions(chatId: number, { onReply, onEdit, onOpenThrea
     setMenu({ title: strings.openLink, content, actions: [{ label: strings.open, onPress: open }] });
   }
 
-  function openFile(place: FilePlace, isPhoto: boolean) {
+  function openFile(place: FilePlace, isPhoto: boolean, name = strings.contentTypes.file!) {
     if (isPhoto) setPhoto(place);
+    else if (encryption && isEncryptedFile(place.ref))
+      run(readEncrypted(encryption, place.ref!).then((bytes) => platform.saveFile(bytes, name)));
     else run(fetchLink(client, place).then(platform.openUrl));
   }
 

@@ -1,6 +1,7 @@
 // What a bubble contains: text, photos, a file, or a label for any other content.
 
 import { textOf, type KithError, type Message } from '@kith/sdk';
+import type { LocalMessage } from '@kith/sdk/encryption';
 import { useKith, useSignal } from '@kith/sdk/react';
 import type { FilePlace, Image as ImageContent } from '@kith/sdk/types';
 import { useState, type ReactNode } from 'react';
@@ -21,7 +22,7 @@ interface ContentProps {
   /** Photos are not loaded from a stranger whose message request is pending. */
   showsPhotos: boolean;
   onOpenLink: OpenLink;
-  onOpenFile(place: FilePlace, isPhoto: boolean): void;
+  onOpenFile(place: FilePlace, isPhoto: boolean, name?: string): void;
   onLongPress(): void;
 }
 
@@ -76,9 +77,14 @@ function Attachment({ chatId, message, showsPhotos, onOpenFile, onLongPress }: C
   const { content, seq } = message;
   const placeOf = (ref?: string) => ({ ref, conversation_id: chatId, seq });
   if (content.text) return null;
+  const reason = strings.undecrypted[message.placeholder ?? ''];
+  if (reason) return <Label color={theme.secondaryText}>{reason}</Label>;
+
+  // A timed photo or video in a secret chat may be shown only while its timer runs.
+  const isCovered = (message.event?.body as LocalMessage | undefined)?.covered;
 
   const photos = content.album?.items?.map((item) => item.image) ?? [content.image];
-  if (seq && showsPhotos && photos.every((photo) => photo && !photo.once))
+  if (seq && showsPhotos && !isCovered && photos.every((photo) => photo && !photo.once))
     return photos.map((photo) => {
       const place = placeOf(photo!.media?.ref);
       const open = () => onOpenFile(place, true);
@@ -86,7 +92,7 @@ function Attachment({ chatId, message, showsPhotos, onOpenFile, onLongPress }: C
     });
 
   const media = (content.file ?? content.video ?? content.voice ?? (seq ? undefined : content.image))?.media;
-  if (!media)
+  if (!media || isCovered)
     return (
       <View>
         <Label style={common.bold}>{typeName(content, strings)}</Label>
@@ -97,7 +103,7 @@ function Attachment({ chatId, message, showsPhotos, onOpenFile, onLongPress }: C
     <Pressable
       role="link"
       disabled={!seq}
-      onPress={() => onOpenFile(placeOf(media.ref), false)}
+      onPress={() => onOpenFile(placeOf(media.ref), false, content.file?.name)}
       onLongPress={onLongPress}
       style={styles.file}
     >

@@ -19,7 +19,7 @@ export interface RowHandlers {
   openMenu(message: Message): void;
   openThread(seq: number): void;
   openLink: OpenLink;
-  openFile(place: FilePlace, isPhoto: boolean): void;
+  openFile(place: FilePlace, isPhoto: boolean, name?: string): void;
   toggleReaction(message: Message, emoji: string): void;
 }
 

@@ -14,18 +14,25 @@ interface Dependencies {
   run: Run;
 }
 
-export function reportAction({ client, strings, run }: Dependencies, item: SendReportRequest): MenuAction {
+/** reportAction reports an item, or what a function returns. `note` precedes the question. */
+export function reportAction(
+  { client, strings, run }: Dependencies,
+  item: SendReportRequest | (() => Promise<SendReportRequest>),
+  note = '',
+): MenuAction {
+  const send = async (reason: CaseReason) =>
+    client.outbox.enqueue('Reports.Send', { ...(typeof item === 'function' ? await item() : item), reason });
   const reasons = Object.entries(strings.reportReasons).map(([reason, label]) => ({
     label,
     onPress(): Menu {
-      run(client.outbox.enqueue('Reports.Send', { ...item, reason: reason as CaseReason }));
+      run(send(reason as CaseReason));
       return { title: strings.reported, actions: [] };
     },
   }));
   return {
     label: strings.report,
     destructive: true,
-    onPress: () => ({ title: strings.reportQuestion, actions: reasons }),
+    onPress: () => ({ title: `${note} ${strings.reportQuestion}`.trim(), actions: reasons }),
   };
 }
 

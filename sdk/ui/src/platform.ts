@@ -33,6 +33,8 @@ export interface Platform {
   pickFile?: Picker;
   /** Opens a link, or a file's temporary URL. */
   openUrl(url: string): Promise<unknown>;
+  /** Lets the user save a decrypted file, which has no URL. Another user has chosen its name. */
+  saveFile(bytes: Uint8Array<ArrayBuffer>, name: string): Promise<unknown>;
   /** Keeps the composer above the keyboard. */
   KeyboardView: ComponentType<Pick<KeyboardAvoidingViewProps, 'behavior' | 'style' | 'children'>>;
 }
@@ -51,6 +53,20 @@ const pickInBrowser = (accept: string) => () =>
     input.click();
   });
 
+/** How long the browser has to begin a download, in ms. */
+const downloadTimeout = 60_000;
+
+async function saveInBrowser(bytes: Uint8Array<ArrayBuffer>, name: string) {
+  if (NativePlatform.OS !== 'web') throw new Error('this app cannot save files');
+  const href = objectUrl(bytes);
+  Object.assign(document.createElement('a'), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), downloadTimeout);
+}
+
+/** objectUrl sets a type that a browser never runs, because the URL has the app's origin. */
+export const objectUrl = (bytes: Uint8Array<ArrayBuffer>) =>
+  URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
+
 const browserPickers = {
   pickPhoto: pickInBrowser('image/jpeg,image/png,image/webp,image/gif'),
   pickFile: pickInBrowser(''),
@@ -59,5 +75,6 @@ const browserPickers = {
 export const defaultPlatform: Platform = {
   ...(NativePlatform.OS === 'web' && browserPickers),
   openUrl: (url) => Linking.openURL(url),
+  saveFile: saveInBrowser,
   KeyboardView: KeyboardAvoidingView,
 };

@@ -11,8 +11,10 @@ export const defaultStrings = {
   back: 'Back',
   more: 'More',
   /** Returns the text for an error. Translate it by its `reason` or `code`. */
-  error: (error: KithError) =>
-    error.code === 'offline' ? 'No connection' : error.message.charAt(0).toUpperCase() + error.message.slice(1),
+  error(error: KithError): string {
+    if (error.reason === 'wrong_recovery_key') return 'That isn’t your recovery key.';
+    return error.code === 'offline' ? 'No connection' : error.message.charAt(0).toUpperCase() + error.message.slice(1);
+  },
 
   chats: 'Chats',
   noChats: 'No chats yet',
@@ -120,6 +122,65 @@ export const defaultStrings = {
   encryptedChat: 'This chat is end-to-end encrypted, and can’t be used in this app.',
   readOnly: 'You can’t send messages in this chat.',
 
+  deviceStates: {
+    starting: 'Setting up encryption…',
+    locked: 'Link this device to read and send encrypted messages.',
+    unavailable: 'Encryption isn’t available.',
+  },
+  undecrypted: {
+    waiting: 'Waiting for this message. This may take a while.',
+    before_link: 'Sent before this device was linked',
+    invalid: 'This message couldn’t be verified',
+  } as Record<string, string>,
+  cannotSend: {
+    no_device: (name: string) =>
+      `${name} has no device set up for encryption. Your messages will be sent when they do.`,
+    mailbox_full: (name: string) => `${name} can’t receive more messages right now. Yours will be sent later.`,
+    pending: (name: string) => `Waiting for ${name} to join. Your messages will be sent when they do.`,
+    needs_request: (name: string) => `${name} hasn’t received this invitation. Send them an ordinary message first.`,
+    closed: (_name: string) => 'This secret chat has ended.',
+    not_encrypted: (_name: string) =>
+      'This chat should be end-to-end encrypted, but the server isn’t encrypting it. Nothing will be sent.',
+  },
+  show: 'Show',
+  review: 'Review',
+
+  saveKey: 'Save your recovery key, so you can use encrypted chats on a new device.',
+  recoveryKey: 'Recovery key',
+  keepKey:
+    'You need this key to use your encrypted chats on a new device. Store it somewhere safe, such as a password manager, and never share it. No one can recover it for you.',
+  keySaved: 'I’ve saved it',
+
+  link: 'Link',
+  linkDevice: 'Link this device',
+  enterKey: 'Enter your recovery key to use your encrypted chats here. A device that is already linked can show it.',
+  unlock: 'Link device',
+  lostKey: 'I’ve lost my key',
+  resetQuestion: 'Reset your encryption keys?',
+  resetDescription:
+    'Your backup will be deleted, and your secret chats will end. You’ll get a new recovery key, and will need to link your other devices again. Your contacts will see that your safety number has changed.',
+  reset: 'Reset',
+
+  safetyNumber: 'Safety number',
+  compareNumbers: (name: string) =>
+    `Compare this number with the one on ${name}’s device, in person or on a call. If they match, no one else can read your messages.`,
+  noSafetyNumber: (name: string) => `${name} hasn’t set up encryption yet.`,
+  identityChanged: (name: string) => `Your safety number with ${name} has changed.`,
+  identityChangedDescription:
+    'They may have reset their keys, or someone may be impersonating them. Your messages wait until you accept.',
+  verified: 'Verified',
+  markVerified: 'Mark as verified',
+  clearVerified: 'Clear verification',
+
+  newMembers: 'New members',
+  newMembersNotice: (count: number) =>
+    count === 1 ? '1 new member has access to your messages.' : `${count} new members have access to your messages.`,
+  newMembersDescription:
+    'These people were given access to this group’s messages. If you don’t recognize someone, don’t send anything private.',
+  noNewMembers: 'No new members',
+  noLongerMember: 'No longer in the group',
+  acknowledge: 'OK',
+
   requestFrom: (name: string) => `${name} wants to message you.`,
   accept: 'Accept',
   decline: 'Decline',
@@ -131,6 +192,7 @@ export const defaultStrings = {
     `Block ${name}? They won’t be able to message you directly. In a group, you’ll see their messages until you leave it.`,
   blocked: 'You blocked this user.',
   report: 'Report',
+  reportDiscloses: 'Moderators will see this message’s text.',
   reportQuestion: 'Why are you reporting this?',
   reportReasons: {
     SPAM: 'Spam',

@@ -1,10 +1,11 @@
-// The app under test. Its URL sets the server, the user and the chat.
+// The app under test. Its URL sets the server, the user, the chat and the encryption engine.
 
 import { indexedDbStorage, KithClient, KithError } from '@kith/sdk';
 import { ChatList, ChatProvider, ChatView, PermissionDeniedError } from '@kith/ui';
 import { useState } from 'react';
 import { createRoot } from 'react-dom/client';
 import { Text, View } from 'react-native';
+import { engines } from './engines.mjs';
 
 const query = new URLSearchParams(location.search);
 const theme = query.has('fontSize') ? { fontSize: Number(query.get('fontSize')) } : undefined;
@@ -56,9 +57,11 @@ function App() {
 }
 
 const options = { url: query.get('url'), userId: query.get('user'), getToken, storage: indexedDbStorage() };
-globalThis.client = await KithClient.open(options);
+globalThis.encryption = engines[query.get('engine')]?.();
+const plugins = globalThis.encryption && [globalThis.encryption];
+globalThis.client = await KithClient.open({ ...options, plugins });
 createRoot(document.querySelector('main')).render(
-  <ChatProvider client={globalThis.client} theme={theme} platform={platform}>
+  <ChatProvider client={globalThis.client} encryption={globalThis.encryption} theme={theme} platform={platform}>
     <View dir={document.dir} style={{ height: '100dvh' }}>
       <App />
     </View>

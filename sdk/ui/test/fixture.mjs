@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFile, mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { rmSync } from 'node:fs';
+import { copyFile, mkdir, mkdtemp, readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,58 +22,73 @@ const html = `<!doctype html>
 <main></main>
 <script type="module" src="/app.js"></script>`;
 
-async function bundle() {
+const webModules = join(import.meta.dirname, '../../../web/node_modules');
+
+/** The browser's engine loads this file from beside its worker. */
+const olmPath = '/pkg/matrix_sdk_crypto_wasm_bg.wasm';
+
+async function install(project) {
   assert.ok(process.env.KITH_PACKAGES, 'set KITH_PACKAGES to the output directory of `./pack 0.1.0`');
-  const project = await mkdtemp(join(tmpdir(), 'kith-ui-'));
-  try {
-    for (const [name, archive] of Object.entries({ sdk: 'sdk_typescript', ui: 'ui' })) {
-      const directory = join(project, 'node_modules/@kith', name);
-      await mkdir(directory, { recursive: true });
-      const path = join(process.env.KITH_PACKAGES, `kith_0.1.0_${archive}.tgz`);
-      execFileSync('tar', ['-xzf', path, '-C', directory, '--strip-components=1']);
-    }
-    await copyFile(join(import.meta.dirname, 'app.jsx'), join(project, 'app.jsx'));
-    const { outputFiles } = await build({
-      absWorkingDir: project,
-      entryPoints: ['app.jsx'],
-      nodePaths: [join(import.meta.dirname, '../node_modules')],
-      alias: { 'react-native': 'react-native-web' },
-      resolveExtensions: ['.web.js', '.js'],
-      define: { __DEV__: 'true', global: 'globalThis' },
-      jsx: 'automatic',
-      format: 'esm',
-      bundle: true,
-      write: false,
-    });
-    return outputFiles[0].text;
-  } finally {
-    await rm(project, { recursive: true });
+  for (const [name, archive] of Object.entries({ sdk: 'sdk_typescript', ui: 'ui' })) {
+    const directory = join(project, 'node_modules/@kith', name);
+    await mkdir(directory, { recursive: true });
+    const path = join(process.env.KITH_PACKAGES, `kith_0.1.0_${archive}.tgz`);
+    execFileSync('tar', ['-xzf', path, '-C', directory, '--strip-components=1']);
   }
+  for (const name of ['app.jsx', 'engines.mjs']) await copyFile(join(import.meta.dirname, name), join(project, name));
 }
 
-/** serveApp returns the app's origin, and a function that stops serving it. */
+async function bundle(project, entryPoint) {
+  const { outputFiles } = await build({
+    absWorkingDir: project,
+    entryPoints: [entryPoint],
+    nodePaths: [join(import.meta.dirname, '../node_modules'), webModules],
+    alias: { 'react-native': 'react-native-web' },
+    resolveExtensions: ['.web.js', '.js'],
+    define: { __DEV__: 'true', global: 'globalThis' },
+    jsx: 'automatic',
+    format: 'esm',
+    bundle: true,
+    write: false,
+  });
+  return outputFiles[0].text;
+}
+
+/** serveApp returns the app's origin, the directory of its SDK, and a function that stops serving it. */
 export async function serveApp() {
-  const script = await bundle();
+  const project = await mkdtemp(join(tmpdir(), 'kith-ui-'));
+  const sdk = join(project, 'node_modules/@kith/sdk');
+  await install(project);
+  const files = {
+    '/app.js': ['text/javascript', await bundle(project, 'app.jsx')],
+    '/worker.js': ['text/javascript', await bundle(project, join(sdk, 'dist/encryption/worker.js'))],
+    [olmPath]: ['application/wasm', await readFile(join(webModules, '@matrix-org/matrix-sdk-crypto-wasm', olmPath))],
+  };
   const server = createServer((request, response) => {
-    const isScript = request.url === '/app.js';
-    response.setHeader('Content-Type', isScript ? 'text/javascript' : 'text/html');
-    response.end(isScript ? script : html);
+    const [type, body] = files[request.url] ?? ['text/html', html];
+    response.setHeader('Content-Type', type);
+    response.end(body);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  return { origin: `http://127.0.0.1:${server.address().port}`, close: () => server.close() };
+  function close() {
+    server.close();
+    rmSync(project, { recursive: true });
+  }
+  return { origin: `http://127.0.0.1:${server.address().port}`, sdk, close };
 }
 
 /** AppUser adds the app, on a phone-sized screen, to a user from `fixture.apiUser`. */
 export class AppUser {
-  /** `images` has the files that the browser gets for other servers' URLs. */
-  static async open(origin, user, query = {}, settings = {}, images = {}) {
+  /** `images` has the files that the browser gets for other servers' URLs. The page can call `functions`. */
+  static async open(origin, user, query = {}, settings = {}, images = {}, functions = {}) {
     const app = new AppUser();
-    app.fetchToken = () => user.server.token(user.id, 'app');
+    app.fetchToken = () => user.server.token(user.id, query.device ?? 'app');
     user.link = await NetworkProxy.open(user.server.port);
     user.context = await shared.context({ viewport: { width: 390, height: 780 }, locale: 'en-US', ...settings });
     user.context.on('weberror', (event) => user.errors.push(String(event.error().stack)));
     user.context.on('console', (message) => message.type() === 'error' && user.errors.push(message.text()));
     await user.context.exposeFunction('fetchToken', () => app.fetchToken());
+    for (const [name, run] of Object.entries(functions)) await user.context.exposeFunction(name, run);
     for (const [url, { buffer }] of Object.entries(images))
       await user.context.route(url, (route) => route.fulfill({ body: buffer }));
     user.page = await user.context.newPage();

@@ -1,6 +1,7 @@
 // Opens and closes the client, and tells it about the app's state and the network.
 
 import { KithClient, KithError, randomId, type ClientOptions } from '@kith/sdk';
+import type { CommonEncryption } from '@kith/sdk/encryption';
 import { addNetworkStateListener, getNetworkStateAsync, type NetworkState } from 'expo-network';
 import { useCallback, useEffect, useRef, useState } from 'react';
 import { AppState, Platform } from 'react-native';
@@ -15,6 +16,8 @@ export interface ConnectionOptions extends Pick<ClientOptions, 'url' | 'auth' | 
    * the token's `device` claim. Errors are retried, except a KithError with the code `unauthorized`.
    */
   getToken?(deviceId: string): Promise<string>;
+  /** Turns on end-to-end encryption. Create the plugin outside your components. It is read when the client opens. */
+  encryption?: CommonEncryption;
   /** More options for `KithClient.open`. They are read when the client opens. */
   clientOptions?: Omit<ClientOptions, 'url' | 'userId' | 'token' | 'getToken' | 'auth' | 'onError' | 'storage'>;
 }
@@ -42,13 +45,14 @@ async function loadDeviceId(): Promise<string> {
 
 /** open reads the callbacks from `latest` at each call, so that they need not be memoized. */
 async function open(storageName: string, latest: { current: ConnectionOptions }): Promise<KithClient> {
-  const { url, userId, auth, getToken, clientOptions } = latest.current;
+  const { url, userId, auth, getToken, encryption, clientOptions } = latest.current;
   const deviceId = getToken && (await loadDeviceId());
   const storage = await openStorage(storageName);
   try {
     return await KithClient.open({
       stayConnected: Platform.OS === 'web', // A hidden tab gets no push notifications.
       ...clientOptions,
+      plugins: [...(clientOptions?.plugins ?? []), ...(encryption ? [encryption] : [])],
       url,
       userId,
       auth,

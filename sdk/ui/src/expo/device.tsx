@@ -8,7 +8,7 @@ import * as SQLite from 'expo-sqlite';
 import type { ComponentType, ReactNode } from 'react';
 import { KeyboardAvoidingView, KeyboardProvider } from 'react-native-keyboard-controller';
 import type { Platform } from '../platform.js';
-import { pickFile, pickPhoto, takePhoto } from './pickers.js';
+import { pickFile, pickPhoto, saveFile, takePhoto } from './pickers.js';
 
 // Hermes has no Web Crypto, which the SDK needs for request IDs.
 globalThis.crypto ??= {} as Crypto;
@@ -51,5 +51,6 @@ export const devicePlatform: Partial<Platform> = {
   pickPhoto,
   takePhoto,
   pickFile,
+  saveFile,
   KeyboardView: (props) => <KeyboardAvoidingView automaticOffset {...props} behavior="padding" />,
 };

@@ -1,6 +1,6 @@
 import { KithError } from '@kith/sdk';
 import { getDocumentAsync } from 'expo-document-picker';
-import { File } from 'expo-file-system';
+import { Directory, File } from 'expo-file-system';
 import * as ImagePicker from 'expo-image-picker';
 import { PermissionDeniedError, type Picker } from '../platform.js';
 
@@ -40,6 +40,14 @@ export const takePhoto: Picker = async () => {
   if (!granted) throw new PermissionDeniedError('camera access is denied');
   return readPhoto(await ImagePicker.launchCameraAsync(photoOptions));
 };
+
+/** saveFile writes a file into a folder that the user picks, so that no decrypted copy stays in the app's cache. */
+export async function saveFile(bytes: Uint8Array, name: string) {
+  const directory = await Directory.pickDirectoryAsync().catch((error) => {
+    if (!/cancel/i.test(`${error?.code} ${error}`)) throw error;
+  });
+  directory?.createFile(name.replace(/^\.+|[/\\]/g, '_'), 'application/octet-stream').write(bytes);
+}
 
 export const pickFile: Picker = async () => {
   const file = (await getDocumentAsync({ copyToCacheDirectory: true })).assets?.[0];

@@ -69,7 +69,7 @@ function Session({ options, onOpenChat, children, ...connection }: ExpoChatProvi
   if (error) return <Placeholder text={strings.error(error)} action={{ label: strings.retry, onPress: reopen }} />;
   if (!client) return <Placeholder text={strings.loading} />;
   return (
-    <ChatProvider client={client} {...options}>
+    <ChatProvider client={client} encryption={connection.encryption} {...options}>
       <ReopenContext.Provider value={reopen}>
         <NotificationsProvider onOpenChat={onOpenChat}>{children}</NotificationsProvider>
       </ReopenContext.Provider>
