@@ -31,6 +31,9 @@ func TestModule_ImportsNoServerPackageAndNoCgo(t *testing.T) {
 	if slices.Contains(strings.Fields(output(t, command(t, ".", "go", "list", "-deps", "./transport"))), modulePath+"/api") {
 		t.Error("package transport imports package api, which would link it into the server")
 	}
+	if strings.Contains(output(t, command(t, ".", "go", "list", "-deps", ".", "./server")), "mautrix") {
+		t.Error("a program without package e2ee links the encryption engine")
+	}
 }
 
 // The test runs the README's commands and program, and then the example app.

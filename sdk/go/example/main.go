@@ -1,4 +1,5 @@
 // Command example is a terminal chat with one user. It sends each line of its input, and also works offline.
+// If the server encrypts direct chats, so does the example.
 //
 //	KITH_TOKEN=$(kith token ann) go run ./example bob
 package main
@@ -14,6 +15,7 @@ import (
 	"sync"
 
 	kith "kith.example/sdk/go"
+	"kith.example/sdk/go/e2ee"
 )
 
 func main() {
@@ -32,10 +34,11 @@ func run(ctx context.Context, peer string) error {
 	}
 	defer storage.Close()
 	client, err := kith.Open(ctx, kith.Options{
-		URL:     cmp.Or(os.Getenv("SERVER_URL"), "http://127.0.0.1:8000"),
-		Token:   os.Getenv("KITH_TOKEN"),
-		Storage: storage,
-		OnError: func(err *kith.Error) { log.Print(err) },
+		URL:        cmp.Or(os.Getenv("SERVER_URL"), "http://127.0.0.1:8000"),
+		Token:      os.Getenv("KITH_TOKEN"),
+		Storage:    storage,
+		Encryption: e2ee.In("keys"),
+		OnError:    func(err *kith.Error) { log.Print(err) },
 	})
 	if err != nil {
 		return err
@@ -54,6 +57,13 @@ func run(ctx context.Context, peer string) error {
 			fmt.Printf("[%s]\n", status)
 		}
 	})
+	printers.Go(func() {
+		for chats := range client.Encryption().Chats().Watch(ctx) {
+			if reason := chats[chatID].GetBlocked(); reason != "" {
+				fmt.Printf("[cannot send: %s]\n", reason)
+			}
+		}
+	})
 	input := bufio.NewScanner(os.Stdin)
 	for input.Scan() {
 		if _, err := client.Send(chatID, input.Text()); err != nil {
@@ -66,7 +76,7 @@ func run(ctx context.Context, peer string) error {
 // findChat checks the stored chats first, because OpenDirect needs a connection.
 func findChat(ctx context.Context, client *kith.Client, peer string) (uint64, error) {
 	for _, chat := range client.Chats().Get() {
-		if chat.Dialog.Peer == peer {
+		if chat.Dialog.Peer == peer && int64(chat.ID) > 0 { // A secret chat's ID is negative.
 			return chat.ID, nil
 		}
 	}

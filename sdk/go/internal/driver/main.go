@@ -19,24 +19,33 @@ import (
 
 	kith "kith.example/sdk/go"
 	"kith.example/sdk/go/api"
+	"kith.example/sdk/go/e2ee"
 )
 
 type object = map[string]any
 
-type command struct {
-	Op, URL, Dir, Token, Corrupt, User, Text, Path, Name, ID, Following string
+// A chatID is signed in the driver protocol, because a local chat's is negative.
+type chatID = int64
 
-	Chat, Seq        uint64
-	Tail             int
-	Full, Foreground bool
-	Emoji            []string
-	UserID           string                           `json:"user_id"`
-	StayConnected    bool                             `json:"stay_connected"`
-	DefaultBackoff   bool                             `json:"default_backoff"`
-	TokenURL         string                           `json:"token_url"`
-	SignIn           *struct{ Name, Password string } `json:"sign_in"`
-	ClockOffsetMS    int64                            `json:"clock_offset_ms"`
+type command struct {
+	Op, URL, Dir, Token, Corrupt, User, Text, Path, Name, ID, Following, Method string
+
+	Chat                  chatID
+	Seq                   uint64
+	Tail                  int
+	Full, Foreground      bool
+	Encryption, Encrypted bool
+	Request               json.RawMessage
+	Emoji                 []string
+	UserID                string                           `json:"user_id"`
+	StayConnected         bool                             `json:"stay_connected"`
+	DefaultBackoff        bool                             `json:"default_backoff"`
+	TokenURL              string                           `json:"token_url"`
+	SignIn                *struct{ Name, Password string } `json:"sign_in"`
+	ClockOffsetMS         int64                            `json:"clock_offset_ms"`
 }
+
+func (c command) chat() uint64 { return uint64(c.Chat) }
 
 // A driver is the state between the commands open and close.
 type driver struct {
@@ -107,31 +116,37 @@ func (d *driver) run(ctx context.Context, cmd command) (object, error) {
 		chat, err := c.OpenDirect(ctx, cmd.User)
 		return object{"chat": chat}, err
 	case "open_thread":
-		thread, err := c.OpenThread(ctx, cmd.Chat, cmd.Seq)
+		thread, err := c.OpenThread(ctx, cmd.chat(), cmd.Seq)
 		return object{"chat": thread}, err
 	case "send":
 		if cmd.Seq != 0 {
-			reply := &api.SendRequest{ConversationId: cmd.Chat, Content: kith.Text(cmd.Text), Reply: &api.Reply{Seq: cmd.Seq}}
+			reply := &api.SendRequest{ConversationId: cmd.chat(), Content: kith.Text(cmd.Text), Reply: &api.Reply{Seq: cmd.Seq}}
 			id, err := kith.Enqueue(c, api.MessagesSend, reply)
 			return object{"id": id}, err
 		}
-		id, err := c.Send(cmd.Chat, cmd.Text)
+		id, err := c.Send(cmd.chat(), cmd.Text)
 		return object{"id": id}, err
 	case "send_file":
-		id, err := c.SendFile(cmd.Chat, kith.File{Path: cmd.Path, Type: "application/octet-stream"}, nil)
+		id, err := c.SendFile(cmd.chat(), kith.File{Path: cmd.Path, Type: "application/octet-stream"}, nil)
 		return object{"id": id}, err
 	case "react":
-		id, err := c.React(cmd.Chat, cmd.Seq, cmd.Emoji...)
+		id, err := c.React(cmd.chat(), cmd.Seq, cmd.Emoji...)
 		return object{"id": id}, err
 	case "enqueue":
-		id, err := kith.Enqueue(c, api.GroupsChange, &api.ChangeGroupRequest{ConversationId: cmd.Chat, Name: &cmd.Name})
+		id, err := kith.Enqueue(c, api.GroupsChange, &api.ChangeGroupRequest{ConversationId: cmd.chat(), Name: &cmd.Name})
 		return object{"id": id}, err
 	case "create_group":
-		resp, err := kith.Call(ctx, c, api.GroupsCreate, &api.CreateGroupRequest{Name: cmd.Name})
+		resp, err := kith.Call(ctx, c, api.GroupsCreate, &api.CreateGroupRequest{Name: cmd.Name, Encrypted: cmd.Encrypted})
 		return object{"chat": resp.GetConversationId()}, err
 	case "sign_in_methods":
 		resp, err := kith.Call(ctx, c, api.SignInMethods, nil)
 		return object{"password_sign_up": resp.GetPasswordSignUp()}, err
+	case "call":
+		return callContentMethod(ctx, c, cmd.Method, cmd.Request)
+	case "history":
+		return history(ctx, c, cmd.chat())
+	case "engine":
+		return callEngine(ctx, c.Encryption(), cmd.Method, cmd.Request)
 	case "stored":
 		keys, err := d.keysContaining(cmd.Text)
 		return object{"count": len(keys)}, err
@@ -152,25 +167,25 @@ func (d *driver) perform(ctx context.Context, cmd command) error {
 	case "set_foreground":
 		c.SetForeground(cmd.Foreground)
 	case "accept":
-		return c.Accept(ctx, cmd.Chat)
+		return c.Accept(ctx, cmd.chat())
 	case "decline":
-		return c.Decline(ctx, cmd.Chat)
+		return c.Decline(ctx, cmd.chat())
 	case "watch":
 		d.watch(ctx, cmd)
 	case "unwatch":
-		d.unwatch(cmd.Chat)
+		d.unwatch(cmd.chat())
 	case "load_older":
-		return d.timelines[cmd.Chat].LoadOlder(ctx)
+		return d.timelines[cmd.chat()].LoadOlder(ctx)
 	case "mark_read":
-		d.timelines[cmd.Chat].MarkRead()
+		d.timelines[cmd.chat()].MarkRead()
 	case "stop_stream":
-		return d.timelines[cmd.Chat].StopStream(ctx, cmd.Seq)
+		return d.timelines[cmd.chat()].StopStream(ctx, cmd.Seq)
 	case "download":
 		return d.download(ctx, cmd)
 	case "edit":
-		return edit(ctx, c, cmd.Chat, cmd.Seq, kith.Text(cmd.Text))
+		return edit(ctx, c, cmd.chat(), cmd.Seq, kith.Text(cmd.Text))
 	case "delete":
-		return revoke(ctx, c, cmd.Chat, cmd.Seq)
+		return revoke(ctx, c, cmd.chat(), cmd.Seq)
 	case "retry":
 		return c.Outbox().Retry(cmd.ID)
 	case "discard":
@@ -178,13 +193,13 @@ func (d *driver) perform(ctx context.Context, cmd command) error {
 	case "flush":
 		return c.Outbox().Flush(ctx)
 	case "typing":
-		return c.SendTyping(ctx, cmd.Chat)
+		return c.SendTyping(ctx, cmd.chat())
 	case "watch_user":
 		d.users[cmd.User] = c.WatchUser(ctx, cmd.User)
 	case "watch_threads":
-		d.threads = new(c.WatchThreads(ctx, cmd.Chat))
+		d.threads = new(c.WatchThreads(ctx, cmd.chat()))
 	case "follow_thread":
-		return c.SetThreadFollowing(ctx, cmd.Chat, cmd.Seq, kith.Following(slices.Index(followingNames, cmd.Following)))
+		return c.SetThreadFollowing(ctx, cmd.chat(), cmd.Seq, kith.Following(slices.Index(followingNames, cmd.Following)))
 	case "register_push":
 		return c.RegisterPush(ctx, &api.PushAddress{Provider: api.PushAddress_FCM, Token: cmd.Token})
 	case "storage_full":
@@ -208,6 +223,9 @@ func (d *driver) open(ctx context.Context, cmd command) (err error) {
 		URL: cmd.URL, Token: cmd.Token, Storage: &d.storage, OnError: d.recordError,
 		UserID: cmd.UserID, StayConnected: cmd.StayConnected, MaxOutbox: 200,
 		Now: func() time.Time { return time.Now().Add(time.Duration(cmd.ClockOffsetMS) * time.Millisecond) },
+	}
+	if cmd.Encryption {
+		opts.Encryption = e2ee.In(filepath.Join(cmd.Dir, "encryption"))
 	}
 	if !cmd.DefaultBackoff {
 		opts.MinBackoff = 10 * time.Millisecond
@@ -263,8 +281,8 @@ func (d *driver) close() {
 }
 
 func (d *driver) watch(ctx context.Context, cmd command) {
-	d.unwatch(cmd.Chat)
-	timeline := d.client.Timeline(cmd.Chat)
+	d.unwatch(cmd.chat())
+	timeline := d.client.Timeline(cmd.chat())
 	ctx, cancel := context.WithCancel(ctx)
 	var reporter sync.WaitGroup
 	reporter.Go(func() {
@@ -272,7 +290,7 @@ func (d *driver) watch(ctx context.Context, cmd command) {
 			writeLine(object{"timeline": cmd.Chat, "messages": messagesJSON(messages[max(0, len(messages)-cmd.Tail):])})
 		}
 	})
-	d.timelines[cmd.Chat] = watchedTimeline{timeline, func() {
+	d.timelines[cmd.chat()] = watchedTimeline{timeline, func() {
 		cancel()
 		reporter.Wait()
 	}}
@@ -287,7 +305,7 @@ func (d *driver) unwatch(chat uint64) {
 }
 
 func (d *driver) download(ctx context.Context, cmd command) error {
-	for _, m := range d.timelines[cmd.Chat].Messages().Get() {
+	for _, m := range d.timelines[cmd.chat()].Messages().Get() {
 		if m.Seq == cmd.Seq {
 			file, err := os.Create(cmd.Path)
 			if err != nil {

@@ -20,7 +20,7 @@ func (d *driver) state() object {
 		outbox = append(outbox, object{"id": item.ID, "status": item.Status, "error": errorJSON(item.Error)})
 	}
 	for _, chat := range c.Chats().Get() {
-		entry := object{"id": chat.ID, "title": chat.Title, "unread": chat.Unread, "encrypted": chat.Encrypted}
+		entry := object{"id": chatID(chat.ID), "title": chat.Title, "unread": chat.Unread, "encrypted": chat.Encrypted}
 		if chat.IsRequest {
 			requests = append(requests, chat.ID)
 		}
@@ -29,14 +29,14 @@ func (d *driver) state() object {
 		}
 		chats = append(chats, entry)
 	}
-	timelines := map[uint64]object{}
+	timelines := map[chatID]object{}
 	online := object{}
 	for id, t := range d.timelines {
 		var streams []object
 		for _, s := range t.Streams().Get() {
 			streams = append(streams, object{"id": s.ID, "author": s.Author, "text": s.Text, "can_stop": s.CanStop})
 		}
-		timelines[id] = object{"has_older": t.HasOlder().Get(), "typing": t.Typing().Get(), "messages": messagesJSON(t.Messages().Get()), "streams": streams}
+		timelines[chatID(id)] = object{"has_older": t.HasOlder().Get(), "typing": t.Typing().Get(), "messages": messagesJSON(t.Messages().Get()), "streams": streams}
 	}
 	for id, card := range d.users {
 		online[id] = card.Get().GetPresence().GetOnline()
@@ -46,7 +46,7 @@ func (d *driver) state() object {
 	return object{
 		"user_id": c.UserID(), "status": status, "unread_count": c.UnreadCount().Get(), "chats": chats, "timelines": timelines,
 		"requests": requests, "outbox": outbox, "online": online, "errors": d.errors, "events": slices.Sorted(maps.Keys(d.events)),
-		"has_unavailable_chats": c.HasUnavailableChats().Get(), "threads": d.threadsJSON(),
+		"has_unavailable_chats": c.HasUnavailableChats().Get(), "threads": d.threadsJSON(), "encryption": encryptionJSON(c.Encryption()),
 	}
 }
 
