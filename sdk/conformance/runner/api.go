@@ -71,7 +71,7 @@ func (s *server) startGroup(ctx context.Context, name string, members ...string)
 	var group struct {
 		ID chatID `json:"conversation_id"`
 	}
-	if err := s.call(ctx, members[0], "Groups.Create", object{"name": name, "join_rule": "OPEN"}, &group); err != nil {
+	if err := s.call(ctx, members[0], "Groups.Create", object{"name": name, "join_rule": "OPEN", "encrypted": s.encrypts}, &group); err != nil {
 		return 0, err
 	}
 	for _, user := range members[1:] {
@@ -108,7 +108,10 @@ type event struct {
 	Body     struct {
 		From    uint64 // Of a Hole.
 		Revoked bool
-		Content struct{ Text struct{ Text string } }
+		Content struct {
+			Text      struct{ Text string }
+			Encrypted struct{ Quiet bool } // An edit or a reaction.
+		}
 	}
 }
 
@@ -141,7 +144,7 @@ func (s *server) chats(ctx context.Context, user string) (chats []chat, unread i
 	}
 }
 
-// history returns a chat's latest messages, oldest first: at least count of them, or all.
+// history returns a chat's latest messages, oldest first: at least count of them, or all. Encrypted ones have no text.
 func (s *server) history(ctx context.Context, user string, id chatID, count int) (list []message, err error) {
 	request := object{"conversation_id": id, "limit": 100}
 	for more := true; more && len(list) < count; {
@@ -156,7 +159,7 @@ func (s *server) history(ctx context.Context, user string, id chatID, count int)
 			request["before"] = e.Seq
 			if e.Type == "Hole" {
 				request["before"] = e.Body.From
-			} else if !e.Body.Revoked {
+			} else if !e.Body.Revoked && !e.Body.Content.Encrypted.Quiet {
 				list = append(list, message{ID: fmt.Sprint(e.Seq), Seq: e.Seq, Sender: e.By, Text: e.Body.Content.Text.Text, Status: "sent"})
 			}
 		}

@@ -16,7 +16,7 @@ const maxPollInterval = 200 * time.Millisecond
 
 type (
 	object = map[string]any
-	chatID uint64
+	chatID int64 // Negative for a chat that exists only on one device.
 )
 
 // message is an entry of a timeline, or of the server's history.

@@ -17,16 +17,19 @@ type device struct {
 	link      *link
 	proxy     *proxy
 	dir, user string
+	id        identity // Whose device it is, unless a step opens it as another user.
+	reader    *device  // In encrypted chats: Bob's device, which supplies the texts of the server's messages.
 }
 
 // state is the part of a driver's state that the runner interprets.
 type state struct {
-	Status    string
-	Unread    int `json:"unread_count"`
-	Chats     []chat
-	Timelines map[chatID]timeline
-	Outbox    []message
-	Online    map[string]bool
+	Status     string
+	Unread     int `json:"unread_count"`
+	Chats      []chat
+	Timelines  map[chatID]timeline
+	Outbox     []message
+	Online     map[string]bool
+	Encryption struct{ Device string }
 }
 
 type chat struct {
@@ -61,7 +64,7 @@ func newDevice(ctx context.Context, d *driver, s *server, user string, bypassPro
 		p.close()
 		return nil, err
 	}
-	return &device{driver: d, server: s, link: l, proxy: p, dir: dir, user: user}, nil
+	return &device{driver: d, server: s, link: l, proxy: p, dir: dir, user: user, id: identity{"main", user, sdkDevice}}, nil
 }
 
 func (d *device) close() {
@@ -72,6 +75,9 @@ func (d *device) close() {
 // open opens the client, with a fixed token unless args has other credentials.
 func (d *device) open(ctx context.Context, id identity, args object) error {
 	all := object{"url": d.link.url, "dir": d.dir}
+	if d.server.encrypts {
+		all["encryption"] = true
+	}
 	if args["token_url"] == nil && args["sign_in"] == nil {
 		all["token"] = d.proxy.issueToken(id)
 	}
@@ -119,12 +125,15 @@ func (d *device) compareTimeline(ctx context.Context, id chatID, t timeline) err
 	if pending := withStatus(t.Messages, "pending"); len(pending) > 0 {
 		return mismatch{"pending messages", texts(pending), []string{}}
 	}
+	if id.isLocal() {
+		return nil
+	}
 	got := withStatus(t.Messages, "sent")
 	count := math.MaxInt
 	if t.HasOlder {
 		count = max(1, len(got))
 	}
-	want, err := d.server.history(ctx, d.user, id, count)
+	want, err := d.latest(ctx, id, count)
 	if err != nil {
 		return err
 	}
@@ -150,7 +159,17 @@ func (d *device) compareChats(ctx context.Context, s state) error {
 	if err != nil {
 		return err
 	}
+	s.Chats = slices.DeleteFunc(s.Chats, func(c chat) bool { return c.ID.isLocal() })
 	for _, want := range chats {
+		if d.server.encrypts {
+			last, err := d.latest(ctx, want.ID, 1)
+			if err != nil {
+				return err
+			}
+			if len(last) > 0 {
+				want.LastText = last[len(last)-1].Text
+			}
+		}
 		i := slices.IndexFunc(s.Chats, func(c chat) bool { return c.ID == want.ID })
 		if i < 0 {
 			return mismatch{"chats", s.Chats, object{"includes": want}}
@@ -195,17 +214,44 @@ func (d *device) readAll(ctx context.Context, id chatID) error {
 			return err
 		}
 	}
-	return d.compareTimeline(ctx, id, timeline{Messages: all})
+	return eventually(ctx, func() error { return d.compareTimeline(ctx, id, timeline{Messages: all}) })
 }
 
 // history returns all of a chat's messages on the server, and checks them like a timeline.
 func (d *device) history(ctx context.Context, id chatID) ([]message, error) {
-	list, err := d.server.history(ctx, d.user, id, math.MaxInt)
+	list, err := d.latest(ctx, id, math.MaxInt)
 	if err = cmp.Or(err, d.check(list)); err != nil {
 		return nil, fmt.Errorf("the server's history: %w", err)
 	}
 	return list, nil
 }
+
+// latest is like server.history, but also has the texts of encrypted messages. It returns a mismatch while Bob's
+// device lacks one.
+func (d *device) latest(ctx context.Context, id chatID, count int) ([]message, error) {
+	list, err := d.server.history(ctx, d.user, id, count)
+	if err != nil || !d.server.encrypts || len(list) == 0 {
+		return list, err
+	}
+	result, err := d.reader.call(ctx, "history", object{"chat": id})
+	if err != nil {
+		return nil, mismatch{"the history on Bob's device", err.Error(), "no error"}
+	}
+	var decrypted struct{ Texts map[uint64]string }
+	if err := convert(result, &decrypted); err != nil {
+		return nil, err
+	}
+	for i, m := range list {
+		text, ok := decrypted.Texts[m.Seq]
+		if !ok {
+			return nil, mismatch{fmt.Sprintf("message %d on Bob's device", m.Seq), "missing", "decrypted"}
+		}
+		list[i].Text = text
+	}
+	return list, nil
+}
+
+func (id chatID) isLocal() bool { return id < 0 }
 
 func withStatus(list []message, status string) []message {
 	return slices.DeleteFunc(slices.Clone(list), func(m message) bool { return m.Status != status })

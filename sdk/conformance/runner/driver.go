@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -84,7 +85,7 @@ func (d *driver) write(ctx context.Context, op string, args object) error {
 	}
 	command := object{"op": op}
 	maps.Copy(command, args)
-	if op != "state" && op != "stored" { // Polling would fill the trace.
+	if op != "state" && op != "stored" && op != "history" { // Polling would fill the trace.
 		d.trace.add("command %s %s", op, encode(args))
 	}
 	_, err := fmt.Fprintln(d.stdin, encode(command))
@@ -119,7 +120,7 @@ func (d *driver) read(stdout io.Reader, replies chan<- reply) {
 	lines.Buffer(nil, maxLineBytes)
 	for lines.Scan() {
 		var r reply
-		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {
+		if err := json.Unmarshal(bytes.ReplaceAll(lines.Bytes(), []byte(canary), nil), &r); err != nil {
 			d.trace.add("invalid line (%v): %s", err, lines.Bytes()) // Expected if a kill interrupts a write.
 			return
 		}
@@ -188,10 +189,12 @@ func (d *driver) checked() (int, error) {
 	return d.updates, d.violation
 }
 
-// name returns "go" for sdk/go/conformance-driver, and the whole command for other drivers.
-func (d *driver) name() string {
-	if dir, ok := strings.CutSuffix(d.command, "/conformance-driver"); ok {
+// driverName returns "go" for sdk/go/conformance-driver, and the whole command for other drivers.
+func driverName(command string) string {
+	if dir, ok := strings.CutSuffix(command, "/conformance-driver"); ok {
 		return filepath.Base(dir)
 	}
-	return d.command
+	return command
 }
+
+func (d *driver) name() string { return driverName(d.command) }

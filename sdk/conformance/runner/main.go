@@ -24,6 +24,8 @@ var (
 	kithBinary  = flag.String("kith", cmp.Or(os.Getenv("TEST_KITH_BIN"), "bin/kith"), "the server's `binary`")
 	scenarioDir = flag.String("scenarios", "sdk/conformance/scenarios", "the `directory` of the scenarios")
 	only        = flag.String("run", "", "run only the scenarios whose names match this `regexp`")
+	peerDriver  = flag.String("peer", "sdk/go/conformance-driver", "the Go SDK's `driver`, for the other devices in encrypted chats")
+	pairsOnly   = flag.String("pair", "", "another `driver` that runs only in the scenarios for pairs, such as the browser's")
 	parallel    = flag.Int("parallel", 2, "concurrent scenarios per driver")
 	timeout     = flag.Duration("timeout", time.Minute, "the longest wait for a reply or a condition")
 	messages    = flag.Int("messages", 1500, "the number of messages in the endurance scenario")
@@ -50,10 +52,11 @@ func main() {
 
 // suite is the state that all scenarios share.
 type suite struct {
-	dir            string // Temporary.
-	server         *server
-	phoneServer    *server // For scenarios with `phone: true`.
-	passed, failed atomic.Int64
+	dir              string // Temporary.
+	server           *server
+	phoneServer      *server // For scenarios with `phone: true`.
+	encryptingServer *server // For scenarios in encrypted chats.
+	passed, failed   atomic.Int64
 }
 
 func runSuite(commands []string) error {
@@ -87,9 +90,17 @@ func runSuite(commands []string) error {
 		}
 		defer s.phoneServer.kill()
 	}
+	if slices.ContainsFunc(scenarios, func(sc *scenario) bool { return sc.encrypted }) {
+		s.encryptingServer, err = newServer(ctx, s.dir, encryptingPolicy)
+		if err != nil {
+			return err
+		}
+		defer s.encryptingServer.kill()
+	}
 
 	started := time.Now()
-	s.runScenarios(ctx, commands, scenarios)
+	s.runScenarios(ctx, commands, slices.DeleteFunc(slices.Clone(scenarios), func(sc *scenario) bool { return sc.Pairs }))
+	s.runPairs(ctx, commands, slices.DeleteFunc(scenarios, func(sc *scenario) bool { return !sc.Pairs }))
 	if selected.MatchString("endurance") && ctx.Err() == nil {
 		began := time.Now()
 		s.report(fmt.Sprintf("endurance, seed %d", *seed), began, s.runEndurance(ctx, commands))
@@ -106,6 +117,7 @@ func runSuite(commands []string) error {
 type job struct {
 	*scenario
 	command string
+	bob     string // The driver command of Bob's device in an encrypted chat.
 }
 
 // runScenarios runs each scenario with each driver. Timed scenarios mostly wait, so they have their own workers.
@@ -118,9 +130,9 @@ func (s *suite) runScenarios(ctx context.Context, commands []string, scenarios [
 		untimed := make(chan job, len(scenarios))
 		for _, sc := range scenarios {
 			if sc.Timed {
-				timed <- job{sc, command}
+				timed <- job{sc, command, *peerDriver}
 			} else {
-				untimed <- job{sc, command}
+				untimed <- job{sc, command, *peerDriver}
 			}
 		}
 		close(timed)
@@ -133,6 +145,27 @@ func (s *suite) runScenarios(ctx context.Context, commands []string, scenarios [
 	workers.Wait()
 	close(retries)
 	s.runJobs(ctx, retries, nil)
+}
+
+// runPairs runs each scenario with each ordered pair of drivers.
+func (s *suite) runPairs(ctx context.Context, commands []string, scenarios []*scenario) {
+	if *pairsOnly != "" {
+		commands = append(slices.Clip(commands), *pairsOnly)
+	}
+	jobs := make(chan job, len(scenarios)*len(commands)*len(commands))
+	for _, sc := range scenarios {
+		for _, ann := range commands {
+			for _, bob := range commands {
+				jobs <- job{sc, ann, bob}
+			}
+		}
+	}
+	close(jobs)
+	var workers sync.WaitGroup
+	for range *parallel {
+		workers.Go(func() { s.runJobs(ctx, jobs, nil) })
+	}
+	workers.Wait()
 }
 
 // runJobs runs jobs one at a time, and reuses the driver's process, because a JVM starts slowly.
@@ -149,8 +182,11 @@ func (s *suite) runJobs(ctx context.Context, jobs <-chan job, retries chan<- job
 			d.command = j.command
 		}
 		name := d.name() + " " + j.Name
+		if j.Pairs {
+			name += " with " + driverName(j.bob)
+		}
 		started := time.Now()
-		err := s.runScenario(ctx, d, j.scenario)
+		err := s.runScenario(ctx, d, j)
 		if err == nil || retries == nil {
 			s.report(name, started, err)
 			continue

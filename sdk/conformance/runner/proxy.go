@@ -26,11 +26,13 @@ const (
 	dropReply     = "drop_reply"
 	holdReply     = "hold_reply"
 	cutAfterReply = "cut_after_reply"
+	swallow       = "swallow"
 )
 
 // rejections has the HTTP status and WebSocket code of the errors that a fault can return.
 var rejections = map[string]struct{ http, socket int }{
 	"denied": {403, 103}, "exhausted": {429, 111}, "overloaded": {503, 503}, "unknown": {504, 504},
+	"invalid": {400, 107}, "not_found": {404, 404},
 }
 
 // fault affects the next call of a method, or every call until the proxy is repaired.
@@ -71,11 +73,17 @@ type proxy struct {
 	tokenTTL    time.Duration
 	shortExpiry time.Time       // When the last short-lived token expires.
 	unavailable map[chatID]bool // The chats of the current outage. The map is replaced, never modified.
+	lie         lie
+	secrets     [][]byte // No request may contain these.
+	leaked      error    // The first request that did.
 }
 
 func newProxy(s *server, t *trace) *proxy {
 	p := &proxy{server: s, trace: t, conns: map[net.Conn]bool{}, repaired: make(chan struct{}), counts: map[string]int{}, tokenTTL: longTTL}
 	p.sends = map[string]bool{}
+	if s.encrypts {
+		p.forbid([]byte(canary), noise(fileSampleBytes))
+	}
 	p.heartbeats = make(chan time.Duration, 1)
 	p.upstream.DisableKeepAlives = true // Otherwise the transport would retry some requests itself.
 	p.listener = httptest.NewUnstartedServer(p)
@@ -102,7 +110,12 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	method := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, "/v1"), "/")
-	if strings.HasPrefix(method, "uploads") {
+	isEncryptedFile := strings.HasPrefix(method, "encrypted-files/")
+	p.inspect(method, fmt.Append(nil, r.URL, r.Header))
+	if r.ContentLength != 0 {
+		r.Body = &inspectedBody{ReadCloser: r.Body, proxy: p, method: method}
+	}
+	if strings.HasPrefix(method, "uploads") || isEncryptedFile && r.Method != http.MethodGet {
 		method = "upload"
 		if r.ContentLength != 0 && p.count(r.URL.Path, 1) == 1 {
 			p.count("upload_urls", 1)
@@ -110,12 +123,12 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 {
 			r.Body = uploadBody{r.Body, p}
 		}
-	} else if strings.HasPrefix(method, "files/") {
+	} else if strings.HasPrefix(method, "files/") || isEncryptedFile {
 		method = "download"
 	}
 	p.trace.add("> %s (HTTP %s)", method, r.Method)
 	p.count(method, 1)
-	actions := []string{dropRequest}
+	actions := []string{dropRequest, swallow}
 	if r.Method != http.MethodHead { // Its response cannot carry an error code.
 		actions = append(actions, reject)
 	}
@@ -124,6 +137,9 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "application/problem+json")
 			w.WriteHeader(rejections[f.Code].http)
 			fmt.Fprint(w, f.problem())
+		} else if f.Action == swallow && strings.Contains(r.Header.Get("Content-Type"), "json") {
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, "{}")
 		}
 	} else if method == "token" {
 		p.applyReplyFault(method)

@@ -26,12 +26,6 @@ func (s *socket) frameWithoutEpochs(reply *protocol.Reply) []byte {
 		})
 		return s.encode(reply)
 	}
-	var page []byte
-	for f := range protoFields(reply.Rpc.Data) {
-		if f.number != pageEpochField && f.number != pagePreviousEpochField {
-			page = append(page, f.encoded...)
-		}
-	}
-	reply.Rpc.Data = page
+	reply.Rpc.Data = withoutField(reply.Rpc.Data, pageEpochField, pagePreviousEpochField)
 	return s.encode(reply)
 }

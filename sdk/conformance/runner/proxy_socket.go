@@ -98,6 +98,7 @@ func (s *socket) onCommand(frame []byte) error {
 	}
 	s.trace.add("> %d %s %#q", command.Id, method, command.Rpc.GetData())
 	s.count(method, 1)
+	s.inspect(method, frame)
 	if method == "Messages.Send" {
 		s.locked(func() { s.sends[string(command.Rpc.GetData())] = true })
 	}
@@ -111,6 +112,9 @@ func (s *socket) onCommand(frame []byte) error {
 	if f == nil && s.isUnavailable(method, command.Rpc.GetData()) {
 		f = &fault{Action: reject, Code: "overloaded", Reason: "cluster_unreachable"}
 	}
+	if f == nil && method == rosterMethod && s.currentLie().hidesEncryption {
+		f = &fault{Action: reject, Code: "invalid", Reason: "chat_not_encrypted"}
+	}
 	switch {
 	case f == nil:
 		if method == syncMethod {
@@ -120,7 +124,8 @@ func (s *socket) onCommand(frame []byte) error {
 		_ = s.write(s.origin, s.appendFrame(nil, frame)) // The reader of origin handles a closed connection.
 		return nil
 	case f.Action == reject:
-		failure := &protocol.Error{Code: uint32(rejections[f.Code].socket), Message: f.problem(), Temporary: f.Code != "denied"}
+		isTemporary := rejections[f.Code].http >= http.StatusTooManyRequests
+		failure := &protocol.Error{Code: uint32(rejections[f.Code].socket), Message: f.problem(), Temporary: isTemporary}
 		s.deliver(s.encode(&protocol.Reply{Id: command.Id, Error: failure}))
 		return nil
 	}
@@ -139,6 +144,9 @@ func (s *socket) onReply(frame []byte) error {
 	}
 	if method == syncMethod && reply.Rpc != nil && s.isHidingEpochs() {
 		frame = s.frameWithoutEpochs(&reply)
+	}
+	if reply.Rpc != nil && s.currentLie().alter(reply.Rpc, method, s.isJSON) {
+		frame = s.encode(&reply)
 	}
 	if s.isNewer() && (reply.Id != 0 || reply.Push != nil) {
 		frame = s.newerFrame(&reply, method)

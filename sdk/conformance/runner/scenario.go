@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,8 +23,12 @@ type scenario struct {
 	Account   bool
 	Phone     bool
 	Timed     bool
+	Pairs     bool
+	Devices   []string // Besides Bob's, the devices that can decrypt from the start.
+	PlainOnly string   `yaml:"plain_only"` // Why the scenario does not apply to encrypted chats.
 	Steps     []step
 
+	encrypted    bool
 	file         string
 	requirements map[string]string
 }
@@ -64,6 +69,7 @@ func loadScenarios(dir string) (all []*scenario, err error) {
 			return nil, err
 		}
 		var file struct {
+			Chats        string // "plain" by default, "encrypted" or "both".
 			Requirements map[string]string
 			Scenarios    []*scenario
 		}
@@ -83,7 +89,19 @@ func loadScenarios(dir string) (all []*scenario, err error) {
 		if got, want := slices.Compact(checked), slices.Sorted(maps.Keys(file.Requirements)); !slices.Equal(got, want) {
 			return nil, fmt.Errorf("%s: the scenarios check %v, but the requirements are %v", path, got, want)
 		}
-		all = append(all, file.Scenarios...)
+		if !slices.Contains([]string{"", "plain", "encrypted", "both"}, file.Chats) {
+			return nil, fmt.Errorf("%s: unknown kind of chats %q", path, file.Chats)
+		}
+		for _, sc := range file.Scenarios {
+			sc.encrypted = file.Chats == "encrypted"
+			all = append(all, sc)
+			if file.Chats == "both" && sc.PlainOnly == "" {
+				again := *sc
+				again.Name += "/encrypted"
+				again.encrypted = true
+				all = append(all, &again)
+			}
+		}
 	}
 	return all, nil
 }
@@ -96,14 +114,21 @@ type run struct {
 	sockets  []io.Closer // The connections of other users.
 	groups   []chatID    // The groups that addPhoneChats created.
 	measured measurement
+	peers    map[string]*device // In encrypted chats: the other devices, by name.
 }
 
-func (s *suite) runScenario(ctx context.Context, d *driver, sc *scenario) (err error) {
+func (s *suite) runScenario(ctx context.Context, d *driver, j job) (err error) {
+	sc := j.scenario
 	srv := s.server
+	policy := smallPolicy
+	if sc.encrypted {
+		srv = s.encryptingServer
+		policy = encryptingPolicy
+	}
 	if sc.Phone {
 		srv = s.phoneServer
 	} else if sc.OwnServer {
-		if srv, err = newServer(ctx, s.dir, smallPolicy); err != nil {
+		if srv, err = newServer(ctx, s.dir, policy); err != nil {
 			return err
 		}
 		defer srv.kill()
@@ -113,29 +138,33 @@ func (s *suite) runScenario(ctx context.Context, d *driver, sc *scenario) (err e
 		return err
 	}
 	defer dev.close()
-	r := &run{device: dev, ctx: ctx}
+	r := &run{device: dev, ctx: ctx, peers: map[string]*device{}}
+	defer r.closePeers()
 	defer func() {
 		for _, conn := range r.sockets {
 			conn.Close()
 		}
 	}()
-	if err := r.setUp(sc); err != nil {
-		return fmt.Errorf("set up: %w", err)
+	if err := r.setUp(j); err != nil {
+		defer d.kill()
+		return fmt.Errorf("set up: %w\n%s", err, r.traces())
 	}
 	for _, st := range slices.Concat(sc.Steps, []step{{name: "await_faults"}, {name: "close"}}) {
-		if err := r.step(st); err != nil {
+		err := r.step(st)
+		if err = cmp.Or(r.leak(), err); err != nil {
 			defer d.kill()
 			for _, number := range sc.Checks {
 				err = fmt.Errorf("%w\nRequirement %s: %s", err, number, sc.requirements[number])
 			}
-			return fmt.Errorf("%s:%d: %s: %w\nTrace:\n%s", sc.file, st.line, st.name, err, &d.trace)
+			return fmt.Errorf("%s:%d: %s: %w\n%s", sc.file, st.line, st.name, err, r.traces())
 		}
 	}
 	return nil
 }
 
 // setUp creates the users and the group that every scenario starts with.
-func (r *run) setUp(sc *scenario) (err error) {
+func (r *run) setUp(j job) (err error) {
+	sc := j.scenario
 	bob := newUser("bob")
 	account := object{"name": r.user, "password": newUser("correct horse")}
 	if sc.Account {
@@ -153,6 +182,7 @@ func (r *run) setUp(sc *scenario) (err error) {
 			return err
 		}
 		r.user = response.Tokens.User
+		r.id.user = r.user
 		if err := errors.Join(r.server.addAccountUser(r.ctx, r.user), r.server.addAccountUser(r.ctx, bob)); err != nil {
 			return err
 		}
@@ -160,7 +190,12 @@ func (r *run) setUp(sc *scenario) (err error) {
 	r.vars = object{"ann": r.user, "bob": bob, "cat": newUser("cat"), "account": account}
 	r.vars["token_url"] = r.link.url + "/token?user=" + r.user
 	r.vars["bob_token_url"] = r.link.url + "/token?user=" + bob
-	r.vars["chat"], err = r.server.createGroup(r.ctx, "Club", bob, r.user)
+	if sc.encrypted {
+		if err := r.setUpDevices(j); err != nil {
+			return err
+		}
+	}
+	r.vars["chat"], err = r.createGroup("Club", bob, r.user)
 	if err != nil || !sc.Phone {
 		return err
 	}
@@ -177,8 +212,19 @@ func (r *run) step(st step) error {
 	if err := errors.Join(convert(r.vars["chat"], &a.Chat), convert(expanded, &a), convert(expanded, &a.rest)); err != nil {
 		return err
 	}
-	for _, key := range []string{"chat", "as", "want", "error"} {
+	for _, key := range []string{"chat", "as", "want", "error", "on", "only"} {
 		delete(a.rest, key)
+	}
+	if a.Only != "" && a.Only != "plain" && a.Only != "encrypted" {
+		return fmt.Errorf("unknown kind of chats %q", a.Only)
+	}
+	if a.Only != "" && (a.Only == "encrypted") != r.server.encrypts {
+		return nil
+	}
+	if a.On != "" {
+		if r, err = r.on(a.On); err != nil {
+			return err
+		}
 	}
 	if query := queries[st.name]; query != nil {
 		return r.await(query, a)

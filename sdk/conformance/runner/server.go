@@ -49,6 +49,8 @@ spam_detection = false
 const (
 	// smallPolicy lets scenarios reach the limits with little data.
 	smallPolicy = "large_above = 6\nsmall_below = 5\npage_items = 20"
+	// encryptingPolicy also encrypts direct chats.
+	encryptingPolicy = smallPolicy + "\nencrypt_directs = true"
 	// phonePolicy keeps the default limits, so that the measured traffic is realistic.
 	phonePolicy = "message_requests = false"
 )
@@ -59,6 +61,7 @@ const longTTL = 90 * 24 * time.Hour
 // server is a real Kith server. Its ports change on each start.
 type server struct {
 	dir, binary, secret string
+	encrypts            bool // Its direct chats, and the runner's groups, are end-to-end encrypted.
 	process             *exec.Cmd
 	log                 trace
 	urls                atomic.Pointer[serverURLs]
@@ -79,7 +82,7 @@ var fcmKey = sync.OnceValue(func() string {
 })
 
 func newServer(ctx context.Context, parent, policy string) (s *server, err error) {
-	s = &server{secret: rand.Text() + rand.Text()}
+	s = &server{secret: rand.Text() + rand.Text(), encrypts: policy == encryptingPolicy}
 	if s.binary, err = filepath.Abs(*kithBinary); err != nil {
 		return nil, err
 	}

@@ -27,12 +27,13 @@ type arguments struct {
 	fault
 	Chat                                      chatID
 	As, User, Tenant, Device, Text, Name, How string
+	On, Only, Folder                          string
 	Count, From, Members, Hours, Groups, Kbps int
 	Seq                                       uint64
 	Seconds, Slack                            float64
 	Request, Want, Error                      object
 
-	rest object // All arguments except chat, as, want and error.
+	rest object // All arguments except chat, as, want, error, on and only.
 }
 
 type stepFunc func(*run, arguments) (object, error)
@@ -43,7 +44,7 @@ var driverOps = map[string]bool{
 	"close": false, "sign_out": false, "open_direct": false, "retry": false, "discard": false, "flush": false, "watch_user": false,
 	"register_push": false, "create_group": false, "sign_in_methods": false, "storage_full": false,
 	"react": true, "accept": true, "decline": true, "reconnect": false, "set_foreground": false,
-	"open_thread": true, "watch_threads": true, "follow_thread": true, "stop_stream": true,
+	"open_thread": true, "watch_threads": true, "follow_thread": true, "stop_stream": true, "engine": false,
 }
 
 // actions run once.
@@ -56,6 +57,7 @@ var actions = map[string]stepFunc{
 	"send_file":      (*run).sendFile,
 	"download":       (*run).download,
 	"damage":         (*run).damage,
+	"reinstall":      (*run).reinstall,
 	"start_sign_out": func(r *run, _ arguments) (object, error) { return nil, r.write(r.ctx, "sign_out", nil) },
 	"kill":           infallible(func(r *run, _ arguments) { r.kill() }),
 	"suspend":        func(r *run, _ arguments) (object, error) { return nil, r.signal(r.ctx, "STOP") },
@@ -95,6 +97,11 @@ var actions = map[string]stepFunc{
 	"wait":          infallible(func(_ *run, a arguments) { time.Sleep(a.duration()) }),
 	"measure_rate":  (*run).measureRate,
 
+	"hide_encryption": infallible(func(r *run, _ arguments) { r.proxy.tell(lie{hidesEncryption: true}) }),
+	"add_to_roster":   infallible(func(r *run, a arguments) { r.proxy.tell(lie{intruder: a.User}) }),
+	"swap_keys":       (*run).swapKeys,
+	"stop_lying":      infallible(func(r *run, _ arguments) { r.proxy.tell(lie{}) }),
+
 	"blackhole":        infallible(func(r *run, _ arguments) { r.link.blackHole() }),
 	"link":             infallible(func(r *run, a arguments) { r.link.setSpeed(a.duration(), 1000*a.Kbps) }),
 	"settle":           (*run).settle,
@@ -106,9 +113,11 @@ var actions = map[string]stepFunc{
 
 // queries repeat until their result matches.
 var queries = map[string]stepFunc{
-	"expect":        (*run).view,
-	"expect_server": (*run).callServer,
-	"stored":        func(r *run, a arguments) (object, error) { return r.driverOp("stored", a) },
+	"expect":            (*run).view,
+	"expect_server":     (*run).callServer,
+	"stored":            func(r *run, a arguments) (object, error) { return r.driverOp("stored", a) },
+	"expect_files":      (*run).findInFiles,
+	"expect_registered": func(r *run, a arguments) (object, error) { return nil, r.checkRegistered(r.id, a.Chat) },
 	"expect_history": func(r *run, a arguments) (object, error) {
 		list, err := r.history(r.ctx, a.Chat)
 		return object{"messages": texts(list)}, err
@@ -143,13 +152,16 @@ func (r *run) driverOp(op string, a arguments) (object, error) {
 	if driverOps[op] {
 		a.rest["chat"] = a.Chat
 	}
+	if op == "edit" {
+		a.rest["text"] = r.mark(a.Text)
+	}
 	return r.call(r.ctx, op, a.rest)
 }
 
 func (r *run) openClient(a arguments) (object, error) {
 	maps.DeleteFunc(a.rest, func(key string, _ any) bool { return key == "user" || key == "tenant" || key == "hours" })
 	a.rest["clock_offset_ms"] = (time.Duration(a.Hours) * time.Hour).Milliseconds()
-	return nil, r.open(r.ctx, identity{cmp.Or(a.Tenant, "main"), cmp.Or(a.User, r.vars["ann"].(string)), sdkDevice}, a.rest)
+	return nil, r.open(r.ctx, identity{cmp.Or(a.Tenant, "main"), cmp.Or(a.User, r.id.user), r.id.device}, a.rest)
 }
 
 func (r *run) startClient(a arguments) (object, error) {
@@ -171,7 +183,7 @@ func (r *run) send(a arguments) (object, error) {
 	result := object{}
 	for i, text := range a.series() {
 		r.countSent(text)
-		sent, err := r.call(r.ctx, "send", object{"chat": a.Chat, "text": text, "seq": a.Seq})
+		sent, err := r.call(r.ctx, "send", object{"chat": a.Chat, "text": r.mark(text), "seq": a.Seq})
 		if err != nil {
 			return result, err
 		}
@@ -210,22 +222,22 @@ func (r *run) groupsNamed(name string) (map[chatID]bool, error) {
 }
 
 func (r *run) sendFile(a arguments) (object, error) {
-	path := r.dir + "-upload.bin"
+	path := r.dir + r.mark("-upload") + ".bin"
 	if err := os.WriteFile(path, noise(a.Bytes), 0o600); err != nil {
 		return nil, err
 	}
 	return r.call(r.ctx, "send_file", object{"chat": a.Chat, "path": path})
 }
 
-// download fetches the file of the chat's first message without text, and compares it with what sendFile sent.
+// download fetches the file of the timeline's last message without text, and compares it with what sendFile sent.
 func (r *run) download(a arguments) (object, error) {
-	history, err := r.history(r.ctx, a.Chat)
-	i := slices.IndexFunc(history, func(m message) bool { return m.Text == "" })
-	if i < 0 {
-		return nil, cmp.Or(err, errors.New("the chat has no file"))
+	s, _, err := r.state(r.ctx)
+	files := slices.DeleteFunc(withStatus(s.Timelines[a.Chat].Messages, "sent"), func(m message) bool { return m.Text != "" })
+	if len(files) == 0 {
+		return nil, cmp.Or(err, errors.New("the timeline has no file"))
 	}
 	path := r.dir + "-download.bin"
-	if _, err := r.call(r.ctx, "download", object{"chat": a.Chat, "seq": history[i].Seq, "path": path}); err != nil {
+	if _, err := r.call(r.ctx, "download", object{"chat": a.Chat, "seq": files[len(files)-1].Seq, "path": path}); err != nil {
 		return nil, err
 	}
 	got, err := os.ReadFile(path)
@@ -242,9 +254,9 @@ func noise(size int) []byte {
 	return data
 }
 
-// damage corrupts every file of the SDK's storage.
+// damage corrupts every file of the SDK's storage, or of one of its folders.
 func (r *run) damage(a arguments) (object, error) {
-	return nil, filepath.WalkDir(r.dir, func(path string, entry fs.DirEntry, err error) error {
+	return nil, filepath.WalkDir(filepath.Join(r.dir, a.Folder), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return err
 		}
@@ -281,6 +293,15 @@ func (r *run) view(a arguments) (object, error) {
 	view["receipts"] = receipts
 	maps.DeleteFunc(s.Online, func(_ string, online bool) bool { return !online })
 	view["online"] = slices.Sorted(maps.Keys(s.Online))
+	encryption, _ := raw["encryption"].(object)
+	statuses, _ := encryption["chats"].(object)
+	view["device"] = s.Encryption.Device
+	view["encryption"] = statuses[fmt.Sprint(a.Chat)]
+	local := slices.DeleteFunc(s.Chats, func(c chat) bool { return !c.ID.isLocal() })
+	view["local_chats"] = local
+	if len(local) > 0 {
+		view["local_chat"] = local[0].ID
+	}
 	view["updates"], err = r.checked()
 	return view, err
 }
@@ -300,6 +321,9 @@ func (r *run) callServer(a arguments) (response object, err error) {
 	id := identity{"main", cmp.Or(a.User, r.vars["bob"].(string)), cmp.Or(a.Device, runnerDevice)}
 	if a.Request == nil {
 		a.Request = object{}
+	}
+	if r.server.encrypts && contentMethods[a.Method] {
+		return r.callThroughDevice(id.user, a.Method, a.Request)
 	}
 	err = r.server.callAs(r.ctx, id, a.Method, a.Request, &response)
 	return response, err
@@ -345,7 +369,7 @@ func (r *run) group(a arguments) (_ object, err error) {
 	}
 	var id chatID
 	for i := 0; i < max(1, a.Count) && err == nil; i++ {
-		id, err = r.server.createGroup(r.ctx, a.Name, members...)
+		id, err = r.createGroup(a.Name, members...)
 	}
 	return object{"chat": id}, err
 }

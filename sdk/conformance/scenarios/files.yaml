@@ -1,3 +1,5 @@
+chats: both
+
 requirements:
   F1: sendFile works offline, and keeps its place among the chat's messages. download returns the same bytes.
   F2: An interrupted upload resumes at the server's offset, also after a kill.

@@ -1,3 +1,5 @@
+chats: both
+
 requirements:
   O1: send works offline, and returns once the message is stored durably. The message shows as pending.
   O2: An item keeps its request ID across retries and restarts, so the server applies it once.

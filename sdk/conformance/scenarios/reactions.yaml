@@ -1,3 +1,5 @@
+chats: both
+
 requirements:
   R1: Messages have their reactions, whether these change before the timeline opens, live, or while the device is away.
   R2: react replaces the user's reactions through the outbox. The change shows at once, and reverts if the server rejects it.

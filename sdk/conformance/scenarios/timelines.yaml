@@ -1,3 +1,5 @@
+chats: both
+
 requirements:
   T1: A timeline has the sent messages in seq order, without gaps, and then the unsent ones. It notifies its observers of changes.
   T2: A timeline opens with the latest messages, and loadOlder pages back to the first one.
@@ -123,6 +125,7 @@ scenarios:
 
   - name: large-conversation
     checks: [T5]
+    plain_only: An encrypted group is never large.
     steps:
       - group: {name: Crowd, members: 7, as: crowd} # The server's large_above is 6.
       - expect_server: {method: Dialogs.List, want: {dialogs: {includes: {info: {large: true}}}}}
@@ -144,6 +147,7 @@ scenarios:
 
   - name: becomes-large
     checks: [T5]
+    plain_only: An encrypted group is never large.
     steps:
       - group: {name: Crowd, members: 6, as: crowd}
       - start: {chat: $crowd.chat}

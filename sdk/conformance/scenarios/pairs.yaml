@@ -1,0 +1,32 @@
+chats: encrypted
+
+requirements:
+  X1: Any two SDKs exchange encrypted texts and files, and keep their keys and history when they are killed.
+
+scenarios:
+  - name: exchange
+    checks: [X1]
+    pairs: true
+    steps:
+      - open
+      - watch
+      - watch: {on: bob}
+      - send: {text: before}
+      - expect: {on: bob, messages: [before]}
+      - kill: {on: bob}
+      - send: {text: while away}
+      - send_file: {bytes: 70000} # More than one of age's chunks.
+      - expect: {messages: [before, while away, ""], outbox: []}
+      - kill
+      - open: {on: bob}
+      - watch: {on: bob}
+      - expect: {on: bob, messages: [before, while away, ""]}
+      - download: {on: bob, bytes: 70000}
+      - send: {on: bob, text: answer}
+      - open
+      - watch
+      - expect: {messages: [before, while away, "", answer]}
+      - send: {text: after}
+      - expect: {on: bob, messages: [before, while away, "", answer, after]}
+      - engine: {method: Safety, request: {user_id: $bob}, as: safety}
+      - engine: {on: bob, method: Safety, request: {user_id: $ann}, want: {number: $safety.number}}
