@@ -6,7 +6,7 @@
     <version>0.1.0</version>
   </parent>
   <artifactId>kith-api</artifactId>
-  <description>Kith's messages and methods, generated from sdk/proto.</description>
+  <description>Kith's messages and methods, generated from sdk/proto and sdk/engine/proto.</description>
 
   <dependencies>
     <dependency>
@@ -29,6 +29,7 @@
           <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
           <sourceDirectories>
             <sourceDirectory>${project.basedir}/../../proto</sourceDirectory>
+            <sourceDirectory>${project.basedir}/../../engine/proto</sourceDirectory>
             <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
           </sourceDirectories>
         </configuration>

@@ -100,6 +100,12 @@
           </args>
         </configuration>
       </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <argLine>-Djava.library.path=${project.basedir}/../../../bin/engine</argLine>
+        </configuration>
+      </plugin>
       <!-- Fails the build if the SDK uses an API that Android 8.0 lacks. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>

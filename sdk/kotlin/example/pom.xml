@@ -24,6 +24,12 @@
       <artifactId>kith-sdk</artifactId>
       <version>${kith.version}</version>
     </dependency>
+    <!-- Only for end-to-end encryption. -->
+    <dependency>
+      <groupId>example.kith</groupId>
+      <artifactId>kith-engine</artifactId>
+      <version>${kith.version}</version>
+    </dependency>
     <dependency>
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>

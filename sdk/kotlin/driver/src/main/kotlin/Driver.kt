@@ -13,6 +13,7 @@ import kith.api.v1.ChangeGroupRequest
 import kith.api.v1.CreateGroupRequest
 import kith.api.v1.SignInMethodsRequest
 import kith.api.v1.ThreadItem
+import kith.sdk.Encryption
 import kith.sdk.KithAuth
 import kith.sdk.KithClient
 import kith.sdk.KithError
@@ -113,8 +114,11 @@ private class Session {
             "typing" -> client.sendTyping(chat)
             "watch_user" -> scope.launch { client.watchUser(text("user")).collect { online[it.userId] = it.presence.online } }
             "register_push" -> client.registerPush(text("token"))
-            "create_group" ->
-                mapOf("chat" to client.call(Api.Groups.create(), CreateGroupRequest.newBuilder().setName(text("name")).build()).conversationId)
+            "create_group" -> {
+                val request = CreateGroupRequest.newBuilder().setName(text("name")).setEncrypted(flag("encrypted"))
+                mapOf("chat" to client.call(Api.Groups.create(), request.build()).conversationId)
+            }
+            "engine" -> client.encryption.run(text("method"), getAsJsonObject("request") ?: JsonObject())
             "sign_in_methods" ->
                 mapOf("password_sign_up" to client.call(Api.SignIn.methods(), SignInMethodsRequest.getDefaultInstance()).passwordSignUp)
             "storage_full" -> storage.apply { full = command.flag("full") }
@@ -138,6 +142,7 @@ private class Session {
             clock = { System.currentTimeMillis() + offset },
             minBackoff = defaults?.minBackoff ?: 10.milliseconds,
             maxBackoff = defaults?.maxBackoff ?: 200.milliseconds,
+            encryption = if (command.flag("encryption")) Encryption(File(command.text("dir"), "encryption")) else null,
             onError = { errors += it },
         )
         val userId = command.text("user_id").ifEmpty { null }
@@ -189,6 +194,7 @@ private class Session {
             }
         },
         "threads" to threads.map { mapOf("replies" to it.replies, "unread" to it.unread, "following" to followingNames[it.followingValue]) },
+        "encryption" to client.encryption.describe(),
         "online" to online,
         "errors" to errors.map(::describe),
         "events" to events.toList(),
@@ -207,10 +213,10 @@ private fun describe(error: KithError): Map<String, Any?> = error.run {
     mapOf("code" to code, "reason" to reason, "params" to params, "retryable" to retryable, "message" to message)
 }
 
-private fun JsonObject.text(name: String) = get(name)?.asString.orEmpty()
+internal fun JsonObject.text(name: String) = get(name)?.asString.orEmpty()
 
 private fun JsonObject.flag(name: String) = get(name)?.asBoolean == true
 
-private fun JsonObject.number(name: String) = get(name)?.asLong ?: 0
+internal fun JsonObject.number(name: String) = get(name)?.asLong ?: 0
 
 private fun write(vararg fields: Pair<String, Any>) = System.out.write((gson.toJson(fields.toMap()) + "\n").toByteArray())

@@ -11,8 +11,10 @@ import java.io.File
  * Pass `File(context.noBackupFilesDir, "kith.db")`, to keep tokens and locations out of cloud backups. The constructor
  * does no I/O, so you can call it on the main thread.
  */
-class AndroidStorage(file: File, maxBytes: Long = DEFAULT_MAX_DATABASE_BYTES) :
-    Storage by SqlStorage(file, maxBytes, ::AndroidDatabase, { it is SQLiteDatabaseCorruptException })
+class AndroidStorage(file: File, maxBytes: Long = DEFAULT_MAX_DATABASE_BYTES) : Storage by androidStorage(file, maxBytes, SqlStorage.Mode.RECOVERING)
+
+internal fun androidStorage(file: File, maxBytes: Long, mode: SqlStorage.Mode): Storage =
+    SqlStorage(file, maxBytes, mode, ::AndroidDatabase) { it is SQLiteDatabaseCorruptException }
 
 private class AndroidDatabase(file: File) : Database {
     // The empty error handler replaces the default one, which deletes a corrupt file and its outbox.

@@ -1,12 +1,25 @@
 package kith.sdk
 
 import kith.api.v1.SyncResponse
+import kith.engine.v1.ChatUpdate
 import kith.sdk.stored.StoredChat
 import kith.sdk.stored.StoredPosition
 
-/** The chats and the sync token. Call [changed] after modifying a chat. */
-internal class Cache(private val store: Store, private val isOpen: (Long) -> Boolean, private val onChange: (Long) -> Unit) {
+/**
+ * The chats and the sync token. Call [changed] after modifying a chat.
+ *
+ * @property decrypts Whether the client has an encryption engine. The cache stores nothing that the engine has decrypted.
+ */
+internal class Cache(
+    private val store: Store,
+    private val isOpen: (Long) -> Boolean,
+    private val onChange: (Long) -> Unit,
+    private val decrypts: Boolean = false,
+) {
     private val byId = HashMap<Long, CachedChat>()
+
+    /** The engine's latest update of each encrypted chat, which can arrive before the chat. */
+    private val updates = HashMap<Long, ChatUpdate>()
 
     /** The chats that have cached messages, least recently changed first. */
     private val withMessages = LinkedHashSet<CachedChat>()
@@ -21,6 +34,10 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
 
     operator fun get(id: Long) = byId[id]
 
+    fun isDecrypted(chat: CachedChat) = decrypts && (chat.dialog.info.encrypted || chat.id in updates)
+
+    fun isUnreadable(chat: CachedChat) = !decrypts && chat.dialog.info.encrypted
+
     /** Loads the cache. It drops the cache and returns false if any part is unreadable or missing, or if it is not [trusted]. */
     fun load(me: String, trusted: Boolean): Boolean {
         val records = store.read(Keys.CACHE)
@@ -33,6 +50,7 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
         }
         position = stored
         storedChats.map { CachedChat.fromStored(it, me) }.associateByTo(byId) { it.id }
+        chats.filter(::isDecrypted).forEach { it.reload() } // A client without the engine stores ciphertext.
         chats.sortedBy { it.activeAt }.filterTo(withMessages) { it.log.messages.isNotEmpty() }
         return true
     }
@@ -44,16 +62,41 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
         for (synced in page.dialogsList) {
             val id = synced.dialog.conversationId
             if (synced.left) {
-                remove(id)
+                if (byId[id]?.isLocal != true) remove(id)
                 continue
             }
             val chat = byId.getOrPut(id) { CachedChat(synced, me) }
+            chat.isLocal = false
             chat.applySync(synced)
+            updates[id]?.let(chat::applyDecrypted)
             if (incremental) chat.lastSynced = chat.dialog.state.last.seq
             chat.peer = people[chat.dialog.peer] ?: chat.peer?.takeIf { it.userId == chat.dialog.peer }
             changed(chat)
         }
         setPosition(page.token, page.more, page.epoch)
+    }
+
+    /** Applies what the encryption engine knows about a chat. */
+    fun applyUpdate(update: ChatUpdate, me: String) {
+        val id = update.status.conversationId
+        if (update.removed) updates -= id else updates[id] = update
+        if (update.local.left || (update.removed && byId[id]?.isLocal == true)) return remove(id)
+        if (update.hasLocal()) {
+            val local = byId.getOrPut(id) { CachedChat(update.local, me) }
+            local.isLocal = true
+            local.applySync(update.local)
+            if (local.peer == null) local.peer = chats.firstNotNullOfOrNull { chat -> chat.peer?.takeIf { it.userId == local.dialog.peer } }
+        }
+        val chat = byId[id] ?: return
+        if (update.reload || update.removed) chat.reload()
+        if (update.removed) chat.markUnencrypted()
+        chat.applyDecrypted(update)
+        if (update.hasLocal() || update.removed) changed(chat) else onChange(id)
+    }
+
+    /** Extends the chats to the engine's last messages, which can be newer than the cache after a crash. */
+    fun extendToDecrypted() {
+        for ((id, update) in updates) byId[id]?.takeIf { update.last.seq > it.log.through }?.reload(update.last.seq)
     }
 
     fun changed(chat: CachedChat) {
@@ -70,11 +113,12 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
 
     fun saveAll() {
         byId.keys.forEach(::save)
-        store.defer(Keys.POSITION) { position }
+        savePosition()
     }
 
-    fun clear() {
-        byId.keys.toList().forEach(::remove)
+    fun clear(keepLocal: Boolean = true) {
+        if (!keepLocal) updates.clear()
+        chats.filterNot { keepLocal && it.isLocal }.forEach { remove(it.id) }
         setPosition("", false, "")
     }
 
@@ -84,14 +128,19 @@ internal class Cache(private val store: Store, private val isOpen: (Long) -> Boo
     }
 
     private fun save(id: Long) {
-        store.defer(Keys.CHAT + id) { byId[id]?.toStored(MAX_MESSAGES) }
+        store.defer(Keys.CHAT + id) {
+            byId[id]?.takeUnless { it.isLocal }?.let { if (isDecrypted(it)) it.toStoredWithoutContent() else it.toStored(MAX_MESSAGES) }
+        }
+        if (byId[id]?.isLocal == true) savePosition() // It may have been among the stored chats.
         onChange(id)
     }
 
     private fun setPosition(token: String, partial: Boolean, epoch: String) {
-        position = StoredPosition.newBuilder().setSyncToken(token).setPartial(partial).setEpoch(epoch).setChats(byId.size).build()
-        store.defer(Keys.POSITION) { position }
+        position = StoredPosition.newBuilder().setSyncToken(token).setPartial(partial).setEpoch(epoch).build()
+        savePosition()
     }
+
+    private fun savePosition() = store.defer(Keys.POSITION) { position.toBuilder().setChats(chats.count { !it.isLocal }).build() }
 
     companion object {
         /** Limits each chat's messages in storage, and in memory while its timeline is closed. */

@@ -13,6 +13,7 @@ import kith.api.v1.MessageSent
 import kith.api.v1.PersonItem
 import kith.api.v1.Side
 import kith.api.v1.SyncedDialog
+import kith.engine.v1.ChatUpdate
 import kith.sdk.stored.StoredChat
 
 /** A chat's list entry and messages. They have separate positions, because a sync's state can be newer than its events. */
@@ -23,6 +24,9 @@ internal class CachedChat(synced: SyncedDialog, private val me: String) {
     var log = logOf(synced)
         private set
     var peer: PersonItem? = null
+
+    /** Whether the chat comes from the encryption engine, because the server does not list it. */
+    var isLocal = false
     private var snapshot: Chat? = null
 
     /** The seq of the last message that an incremental sync returned. A new chat has no events, so the [log] may lack it. */
@@ -45,7 +49,7 @@ internal class CachedChat(synced: SyncedDialog, private val me: String) {
 
     /** Returns the seq to report as delivered, or null. A full sync does not count, because it would take a request for each chat. */
     fun unreportedDelivery(): Long? {
-        if (dialog.info.type != Conversation.Type.DIRECT || dialog.side == Side.ASKED || dialog.info.encrypted) return null
+        if (dialog.info.type != Conversation.Type.DIRECT || dialog.side == Side.ASKED) return null
         return maxOf(lastSynced, log.messages.lastEntry()?.key ?: 0L).takeIf { it > maxOf(dialog.state.delivered, dialog.state.read) }
     }
 
@@ -106,6 +110,27 @@ internal class CachedChat(synced: SyncedDialog, private val me: String) {
         dialog = dialog.toBuilder().setState(dialog.state.toBuilder().apply(update)).build()
     }
 
+    /** Drops the messages in memory. An open timeline loads them again. */
+    fun reload(through: Long = log.through) {
+        log = MessageLog(id, through)
+    }
+
+    fun markUnencrypted() {
+        if (dialog.hasInfo()) dialog = dialog.toBuilder().setInfo(dialog.info.toBuilder().clearEncrypted()).build()
+    }
+
+    /** Replaces the last message and the draft, which the server cannot read in an encrypted chat. */
+    fun applyDecrypted(update: ChatUpdate) {
+        dialog = dialog.withDecrypted(update)
+    }
+
+    /** Returns the stored form without any message or draft. */
+    fun toStoredWithoutContent(): StoredChat {
+        val synced = SyncedDialog.newBuilder().setDialog(dialog.withDecrypted(ChatUpdate.getDefaultInstance()))
+            .setThrough(log.through).setMore(log.through > 0)
+        return StoredChat.newBuilder().setSynced(synced).also { if (peer != null) it.peer = peer }.build()
+    }
+
     /** Returns the stored form, with up to [limit] of the latest messages. */
     fun toStored(limit: Int): StoredChat {
         // Posts are not stored, because a reader can lose access to them without an event.
@@ -119,6 +144,12 @@ internal class CachedChat(synced: SyncedDialog, private val me: String) {
             .addAllFreshReactions(events.map { it.seq }.filter(log.reactions::isFresh))
         if (peer != null) stored.setPeer(peer)
         return stored.build()
+    }
+
+    private fun DialogItem.withDecrypted(update: ChatUpdate): DialogItem {
+        val nextState = state.toBuilder().apply { if (update.hasLast()) last = update.last else clearLast() }
+        val nextSettings = settings.toBuilder().apply { if (update.hasDraft()) draft = update.draft else clearDraft() }
+        return toBuilder().setState(nextState).setSettings(nextSettings).build()
     }
 
     private fun countMessage(event: Event) = updateState {

@@ -2,7 +2,6 @@ package kith.sdk
 
 import com.google.gson.JsonObject
 import com.google.protobuf.ByteString
-import com.google.protobuf.MessageLite
 import io.github.centrifugal.centrifuge.internal.protocol.Protocol.Command
 import io.github.centrifugal.centrifuge.internal.protocol.Protocol.ConnectRequest
 import io.github.centrifugal.centrifuge.internal.protocol.Protocol.RPCRequest
@@ -13,7 +12,6 @@ import io.github.centrifugal.centrifuge.internal.protocol.Protocol.SubscribeResu
 import io.github.centrifugal.centrifuge.internal.protocol.Protocol.UnsubscribeRequest
 import java.io.IOException
 import kith.api.v1.Event
-import kith.api.v1.Method
 import kotlin.time.Duration
 import kotlin.time.Duration.Companion.seconds
 import kotlinx.coroutines.CompletableDeferred
@@ -72,6 +70,7 @@ internal class Connection(
     val ending = CompletableDeferred<Ending>()
 
     val isStarted get() = job != null
+    val isConnected get() = connected.value != null
 
     /** Connects at once, and replaces any current socket. */
     fun start() {
@@ -105,9 +104,6 @@ internal class Connection(
         if (reply.hasError()) throw KithError.fromJson(reply.error.message) ?: offline(IOException(reply.error.message))
         return reply.rpc.data.toByteArray()
     }
-
-    suspend fun <Req : MessageLite, Res : MessageLite> call(method: Method<Req, Res>, request: Req): Res =
-        method.decode(rpc(method.name, request.toByteArray()))
 
     /** Subscribes to a channel on this and later connections, unless it is already watched. */
     fun watch(channel: String, data: ByteArray? = null, recovery: Recovery? = null, onData: (ByteArray) -> Unit) {

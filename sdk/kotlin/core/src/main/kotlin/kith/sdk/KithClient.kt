@@ -13,6 +13,7 @@ import kith.api.v1.EditRequest
 import kith.api.v1.FollowThreadRequest
 import kith.api.v1.HistoryRequest
 import kith.api.v1.Image
+import kith.api.v1.Media
 import kith.api.v1.Method
 import kith.api.v1.OpenDirectRequest
 import kith.api.v1.PersonItem
@@ -25,6 +26,7 @@ import kith.api.v1.SendRequest
 import kith.api.v1.SignOutDeviceRequest
 import kith.api.v1.ThreadItem
 import kith.api.v1.TypeRequest
+import kith.engine.NativeEngine
 import kith.sdk.Connection.Ending
 import kith.sdk.stored.StoredUpload
 import kotlin.time.Duration.Companion.seconds
@@ -84,11 +86,12 @@ class KithClient private constructor(
     internal val tokens: TokenSource = TokenSource(if (auth == null) getToken else ::refreshSession, ::checkOwner)
     internal val timelines = Timelines(this)
     internal val threads = Threads(this)
-    internal val cache: Cache = Cache(store, timelines::isOpen, ::changed)
+    internal val engine: EngineHost? = options.encryption?.let { EngineHost(this, it) }
+    internal val cache: Cache = Cache(store, timelines::isOpen, ::changed, decrypts = engine != null)
     internal val sync = Sync(this)
     internal val connection = Connection(http, tokens, scope, options, sync)
     internal val lifecycle: Lifecycle = Lifecycle(this, stayConnected)
-    internal val guard = PlaintextGuard(cache, connection)
+    internal val guard = PlaintextGuard(cache, connection, isEnabled = engine == null)
     internal val transfers = Transfers(this)
 
     private val statusState = MutableStateFlow(Status.CONNECTING)
@@ -105,6 +108,9 @@ class KithClient private constructor(
     /** "TENANT/USER", or null while the user is unknown. */
     @Volatile
     private var owner: String? = null
+
+    /** The [owner], once a token has named its tenant. */
+    private val verifiedOwner get() = owner?.takeIf { it != provisionalOwner(userId) }
 
     /** The user's ID. It is empty only if the storage is new, [open] got no `userId`, and `getToken` has not succeeded yet. */
     val userId: String get() = owner?.substringAfter('/').orEmpty()
@@ -131,6 +137,9 @@ class KithClient private constructor(
 
     val outbox = Outbox(this)
 
+    /** The recovery key, safety numbers, secret chats and backups. It needs [KithOptions.encryption]. */
+    val encryption = ClientEncryption(this)
+
     /**
      * The server's epoch as of the last sync, or empty if it is unknown. The client adds it to each command. If your app keeps
      * a seq for a long time, such as in a draft, keep the epoch with it and set it in the request.
@@ -139,7 +148,8 @@ class KithClient private constructor(
 
     /** Returns the ID of the direct chat with a user, creating it if needed. An existing chat is also found offline. */
     suspend fun openDirect(userId: String): Long = perform {
-        cache.chats.find { it.dialog.peer == userId && it.dialog.info.type == Conversation.Type.DIRECT && !it.dialog.info.encrypted && !it.isEmptyRequest }?.id
+        val directs = cache.chats.filter { it.dialog.peer == userId && it.dialog.info.type == Conversation.Type.DIRECT && !it.isEmptyRequest }
+        directs.find { !it.isLocal && (engine != null || !it.dialog.info.encrypted) }?.id
             ?: call(Api.Directs.open(), OpenDirectRequest.newBuilder().setUserId(userId).build()).conversationId
     }
 
@@ -196,11 +206,11 @@ class KithClient private constructor(
 
     /** Queues a file as the media of [content], which is an image, a video, a voice message or a document. */
     suspend fun sendFile(chatId: Long, file: File, content: Content, replyTo: Long? = null): String =
-        perform { queueMessage(chatId, content.withFileRef(""), replyTo, transfers.describe(file, "", false)) }
+        perform { queueMessage(chatId, content.withMedia(Media.getDefaultInstance()), replyTo, transfers.describe(file, "", false)) }
 
     /**
      * Uploads a file, and returns its ref for an album or a profile photo. After a failure or a restart, call it with the
-     * same file to resume. [onProgress] receives fractions from 0 to 1, and must not block.
+     * same file to resume. The file is never end-to-end encrypted. [onProgress] receives fractions from 0 to 1, and must not block.
      */
     suspend fun upload(file: File, mime: String = "", original: Boolean = false, onProgress: (Float) -> Unit = {}): String =
         perform { transfers.uploadFile(transfers.describe(file, mime, original), onProgress) }
@@ -266,7 +276,7 @@ class KithClient private constructor(
         scope.launch {
             if (recentlyTyped.put(chatId, activity) == activity) return@launch
             runCatching {
-                connection.call(Api.Typing.type(), TypeRequest.newBuilder().setConversationId(chatId).setActivity(activity).build())
+                callOnce(Api.Typing.type(), TypeRequest.newBuilder().setConversationId(chatId).setActivity(activity).build())
                 delay(TYPING_INTERVAL)
             }
             recentlyTyped.remove(chatId, activity)
@@ -320,19 +330,37 @@ class KithClient private constructor(
         var attemptsLeft = if (method.isQuery || method.requestIdField != 0) MAX_CALL_ATTEMPTS else 1
         var reply: ByteArray? = null
         guard.checkCached(method.name, encoded.chatId)
-        if (!overHttp) withTimeoutOrNull(RESPONSE_TIMEOUT_MILLIS) { connection.firstAttempt.join() }
+        if (!overHttp && engine != null) reply = tryOffline { engine.request(method.name, bytes, encoded.chatId) }
         while (reply == null) {
+            if (!overHttp) awaitConnection()
             if (!method.isOpen && status.value == Status.SIGNED_OUT) throw signedOut()
-            if (!overHttp) withTimeoutOrNull(CONNECT_WAIT) { connection.awaitConnected() } ?: throw offline()
             try {
                 if (!method.isQuery) guard.check(method.name, encoded.chatId)
-                reply = if (method.isOpen) http.post(method.name, bytes) else transmit(method.name, bytes, overHttp)
+                reply = if (method.isOpen) http.post(method.name, bytes) else transmit(method.name, bytes, encoded.chatId, overHttp)
             } catch (e: KithError) {
                 if ((e.code != KithError.OFFLINE && e.code != "unknown") || --attemptsLeft == 0) throw e
                 backoff.pause()
             }
         }
         return method.decode(reply)
+    }
+
+    /** Calls a method once over the WebSocket. It throws `offline` at once if it needs a connection and has none. */
+    internal suspend fun <Req : MessageLite, Res : MessageLite> callOnce(method: Method<Req, Res>, request: Req): Res =
+        method.decode(transmit(method.name, request.toByteArray(), method.chatIdOf(request), overHttp = false))
+
+    /** Lets the engine answer from the device while there is no connection. It returns null if there is one, or if [action] needs one. */
+    internal suspend fun <T> tryOffline(action: suspend () -> T?): T? = try {
+        if (connection.isConnected) null else action()
+    } catch (e: KithError) {
+        if (e.code == KithError.OFFLINE) null else throw e
+    }
+
+    /** Waits briefly for a connection, and throws without one. */
+    internal suspend fun awaitConnection() {
+        withTimeoutOrNull(RESPONSE_TIMEOUT_MILLIS) { connection.firstAttempt.join() }
+        if (status.value == Status.SIGNED_OUT) throw signedOut()
+        withTimeoutOrNull(CONNECT_WAIT) { connection.awaitConnected() } ?: throw offline()
     }
 
     /** Replaces the connections at once. Call it when the network changes. It does nothing while disconnected in the background. */
@@ -366,7 +394,7 @@ class KithClient private constructor(
         runCatching {
             withTimeout(SIGN_OUT_WAIT) {
                 val request = SignOutDeviceRequest.newBuilder().setRequestId(randomId()).setDeviceId(Claims.parse(tokens.get()).deviceId)
-                transmit(Api.Devices.signOut().name, request.build().toByteArray(), overHttp = true)
+                transmitRaw(Api.Devices.signOut().name, request.build().toByteArray(), overHttp = true)
             }
         }
         try {
@@ -400,7 +428,11 @@ class KithClient private constructor(
         }
     }
 
-    internal suspend fun transmit(method: String, request: ByteArray, overHttp: Boolean): ByteArray =
+    /** Sends a request through the encryption engine, if there is one. [chatId] is the chat that it affects, or 0. */
+    internal suspend fun transmit(method: String, request: ByteArray, chatId: Long, overHttp: Boolean): ByteArray =
+        engine?.request(method, request, chatId) ?: transmitRaw(method, request, overHttp)
+
+    internal suspend fun transmitRaw(method: String, request: ByteArray, overHttp: Boolean): ByteArray =
         if (overHttp) tokens.withToken { http.post(method, request, it) } else connection.rpc(method, request)
 
     internal suspend fun awaitOnline() {
@@ -469,6 +501,7 @@ class KithClient private constructor(
         outbox.load()
         if (!cache.load(userId, trusted = hadOwner)) options.report(KithError(KithError.STORAGE, "the cache was corrupt, and will be rebuilt"))
         loaded = true
+        verifiedOwner?.let { engine?.open(it) }
         changed(0)
         tick()
         publish()
@@ -531,16 +564,22 @@ class KithClient private constructor(
         if (!sameUser) owner?.let(store::deactivate)
         store.activate(next)
         owner = next
-        if (loaded) outbox.load()
+        if (!loaded) return
+        engine?.openLater(next)
+        outbox.load()
     }
 
     private fun erase(keepOutbox: Boolean = false) {
         clearMemory()
-        store.eraseUserData(owner, keepOutbox)
+        try {
+            verifiedOwner?.let { engine?.erase(it) }
+        } finally {
+            store.eraseUserData(owner, keepOutbox)
+        }
     }
 
     private fun clearMemory() {
-        cache.clear()
+        cache.clear(keepLocal = false)
         threads.clear()
         outbox.clear()
         publish()
@@ -579,6 +618,8 @@ class KithClient private constructor(
          * @param userId The expected user. Their stored data is returned without waiting up to 3 seconds for [getToken]. A token
          *   for another user is never used: it signs the client out, or as [token] throws `session_mismatch`, and the data is kept.
          * @param stayConnected Keeps the connection after `setForeground(false)`, for example for calls.
+         * @throws KithError with the reason `store_in_use` if another client has the encryption store. After `wrong_store_key` or
+         *   `store_corrupt`, the client opens so that it can sign out: `onError` gets that error, and all calls fail with it.
          */
         suspend fun open(
             url: String,
@@ -591,12 +632,13 @@ class KithClient private constructor(
             stayConnected: Boolean = false,
         ): KithClient {
             if ((auth == null) == (token == null && getToken == null)) throw KithError("invalid", "pass one of token, getToken and auth")
+            if (options.encryption != null) withContext(Dispatchers.IO) { NativeEngine.load() }
             val fetch = getToken?.let { suspend { runDetached(it) } }
             val client = KithClient(url, storage, fetch, auth, options, userId, stayConnected)
             try {
                 withContext(client.dispatcher) { client.start(token ?: auth?.accessToken()) }
             } catch (e: Exception) {
-                client.job.cancel()
+                withContext(NonCancellable) { client.job.cancelAndJoin() } // Unlocks the encryption store.
                 throw e
             }
             return client

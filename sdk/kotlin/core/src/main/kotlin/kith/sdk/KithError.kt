@@ -40,10 +40,13 @@ class KithError(
         /** An outbox item is too old to retry safely. It may have been sent. */
         const val EXPIRED = "expired"
 
+        /** An encrypted chat cannot send until its status changes. See [ClientEncryption.chats]. */
+        const val BLOCKED = "blocked"
+
         /** The user must sign in again. */
         const val UNAUTHORIZED = "unauthorized"
 
-        private val RETRYABLE = setOf(OFFLINE, "exhausted", "overloaded", "unknown")
+        private val RETRYABLE = setOf(OFFLINE, BLOCKED, "exhausted", "overloaded", "unknown")
 
         /** Parses the server's error format. It returns null for other text, such as a proxy's error page. */
         internal fun fromJson(text: String): KithError? = runCatching {

@@ -12,6 +12,7 @@ import kotlinx.coroutines.delay
  * @property device Describes this device in the user's device list.
  * @property clock Returns the current time in Unix milliseconds.
  * @property minBackoff The delay before the first retry or reconnect. It doubles up to [maxBackoff], with jitter.
+ * @property encryption Turns on end-to-end encryption. Without it, the client can neither read nor send in encrypted chats.
  * @property onError Receives errors of background work, such as a failed write. It must not block.
  */
 class KithOptions(
@@ -19,8 +20,12 @@ class KithOptions(
     val clock: () -> Long = System::currentTimeMillis,
     val minBackoff: Duration = 500.milliseconds,
     val maxBackoff: Duration = 20.seconds,
+    val encryption: Encryption? = null,
     val onError: (KithError) -> Unit = {},
 ) {
+    constructor(device: DeviceInfo, clock: () -> Long, minBackoff: Duration, maxBackoff: Duration, onError: (KithError) -> Unit) :
+        this(device, clock, minBackoff, maxBackoff, null, onError)
+
     init {
         require(minBackoff.isPositive() && minBackoff <= maxBackoff) { "minBackoff must be positive, and at most maxBackoff" }
     }

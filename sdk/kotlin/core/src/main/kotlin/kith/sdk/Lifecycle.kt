@@ -52,7 +52,7 @@ internal class Lifecycle(private val client: KithClient, private val stayConnect
         if (!value && reported.value) return
         client.scope.launch {
             try {
-                connection.call(Api.Push.setForeground(), SetForegroundRequest.newBuilder().setForeground(value).build())
+                client.callOnce(Api.Push.setForeground(), SetForegroundRequest.newBuilder().setForeground(value).build())
             } catch (e: KithError) {
                 if (e.retryable) return@launch
             }

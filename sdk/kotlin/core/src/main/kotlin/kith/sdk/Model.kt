@@ -47,7 +47,7 @@ data class Chat(val dialog: DialogItem, val peer: PersonItem?, val lastMessage: 
     val unread: Int get() = dialog.state.unread
     val mentions: Int get() = dialog.state.mentions
 
-    /** Whether the chat is end-to-end encrypted. This SDK can neither read nor send its messages. */
+    /** Whether the chat is end-to-end encrypted. Reading and sending its messages needs [KithOptions.encryption]. */
     val encrypted: Boolean get() = dialog.info.encrypted
 
     /** Whether the chat is a message request that the user can [accept][KithClient.accept] or [decline][KithClient.decline]. */
@@ -163,13 +163,10 @@ private fun textOf(text: String, entities: List<TextEntity> = emptyList()): Text
 internal val Content.fileRef: String
     get() = image.media.ref.ifEmpty { video.media.ref }.ifEmpty { voice.media.ref }.ifEmpty { file.media.ref }
 
-internal fun Content.withFileRef(ref: String): Content {
-    val media = Media.newBuilder().setRef(ref).build()
-    return when (typeCase) {
-        Content.TypeCase.IMAGE -> toBuilder().setImage(image.toBuilder().setMedia(media))
-        Content.TypeCase.VIDEO -> toBuilder().setVideo(video.toBuilder().setMedia(media))
-        Content.TypeCase.VOICE -> toBuilder().setVoice(voice.toBuilder().setMedia(media))
-        Content.TypeCase.FILE -> toBuilder().setFile(file.toBuilder().setMedia(media))
-        else -> throw KithError("invalid", "the content must be an image, a video, a voice message or a file")
-    }.build()
-}
+internal fun Content.withMedia(media: Media): Content = when (typeCase) {
+    Content.TypeCase.IMAGE -> toBuilder().setImage(image.toBuilder().setMedia(media))
+    Content.TypeCase.VIDEO -> toBuilder().setVideo(video.toBuilder().setMedia(media))
+    Content.TypeCase.VOICE -> toBuilder().setVoice(voice.toBuilder().setMedia(media))
+    Content.TypeCase.FILE -> toBuilder().setFile(file.toBuilder().setMedia(media))
+    else -> throw KithError("invalid", "the content must be an image, a video, a voice message or a file")
+}.build()

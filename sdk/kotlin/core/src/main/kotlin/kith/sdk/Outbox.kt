@@ -10,6 +10,7 @@ import kith.api.v1.EditRequest
 import kith.api.v1.ForwardRequest
 import kith.api.v1.GetThreadRequest
 import kith.api.v1.MarkReadRequest
+import kith.api.v1.Media
 import kith.api.v1.MessageSent
 import kith.api.v1.Method
 import kith.api.v1.ReactRequest
@@ -28,6 +29,7 @@ import kotlinx.coroutines.flow.asStateFlow
 import kotlinx.coroutines.flow.combine
 import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.launch
+import kotlinx.coroutines.withTimeoutOrNull
 
 /**
  * A command in the [Outbox].
@@ -53,6 +55,9 @@ class Outbox internal constructor(private val client: KithClient) {
     /** Also has the acknowledged messages that the cache lacks. */
     private val unsettled = MutableStateFlow(emptyList<OutboxItem>())
     private var lastOrder = 0L
+
+    /** The encrypted chats that have refused their next item, until their status changes. */
+    private val blockedChats = HashSet<Long>()
 
     /** The pending and failed items, oldest first. */
     val items: StateFlow<List<OutboxItem>> = itemsState.asStateFlow()
@@ -86,6 +91,7 @@ class Outbox internal constructor(private val client: KithClient) {
         val finished = combine(unsettled, client.status) { items, status ->
             val done = items.all { it.error != null }
             if (!done && status == Status.SIGNED_OUT) throw signedOut()
+            if (!done) client.engine?.failure?.let { throw it }
             done
         }
         if (unsettled.value.any { it.error == null }) client.lifecycle.withConnection { finished.first { it } }
@@ -155,6 +161,15 @@ class Outbox internal constructor(private val client: KithClient) {
     internal fun pendingReactions(chatId: Long): Map<Long, List<String>> =
         entries.values.filter { it.command.chatId == chatId && it.isWaiting }.mapNotNull { it.reaction }.associate { it.seq to it.emojiList }
 
+    internal fun uploadOf(id: String): StoredUpload? = entries[id]?.command?.takeIf { it.hasUpload() }?.upload
+
+    /** Fails a chat's pending items. */
+    internal fun failAll(chatId: Long, cause: KithError) {
+        senders.remove(chatId)?.cancel()
+        for (id in entries.filterValues { it.command.chatId == chatId && it.isWaiting }.keys) update(id) { error = cause.toJson() }
+        client.store.flush()
+    }
+
     internal fun saveAll() {
         for ((id, entry) in entries) client.store.defer(Keys.OUTBOX + id) { entry.command }
     }
@@ -182,9 +197,9 @@ class Outbox internal constructor(private val client: KithClient) {
         unsettled.value = entries.values.map { it.item }
     }
 
-    /** Waits until the server has answered the items that are pending now, except for uploads and the items behind them. */
+    /** Waits until the server has answered the items that are pending now, except for uploads, the items behind them and blocked chats. */
     internal suspend fun awaitReplies() {
-        val queues = entries.values.filter { it.isWaiting }.map { it.command }.groupBy { it.chatId }.values
+        val queues = entries.values.filter { it.isWaiting && it.command.chatId !in blockedChats }.map { it.command }.groupBy { it.chatId }.values
         val ids = queues.flatMap { queue -> queue.takeWhile { !it.hasUpload() } }.map { it.id }
         items.first { ids.none { id -> entries[id]?.isWaiting == true } }
     }
@@ -259,7 +274,8 @@ class Outbox internal constructor(private val client: KithClient) {
         val backoff = Backoff(client.options)
         while (true) {
             client.status.first { it == Status.ONLINE || it in CONNECTED && !awaitsEpoch }
-            val command = next(chatId) ?: break
+            val command = next(chatId)?.takeIf { client.engine?.failure == null } ?: break
+            val revision = client.engine?.revision?.value
             try {
                 if (command.firstSentAt == 0L) prepare(command)
                 send(entries[command.id]?.command ?: continue)
@@ -269,6 +285,8 @@ class Outbox internal constructor(private val client: KithClient) {
                 if (e.isUnreachable && !client.hasUnavailableChats.value) client.sync.request()
                 when {
                     e.code == KithError.OFFLINE && client.status.value !in CONNECTED -> continue // The connection has its own backoff.
+                    client.engine?.failure != null -> break // A client that can open the encryption store sends the item.
+                    e.code == KithError.BLOCKED -> awaitUnblocked(command, revision, backoff)
                     e.retryable || e.code == KithError.UNAUTHORIZED -> backoff.pause()
                     command.method == MARK_READ || command.method == MARK_THREAD_READ -> remove(command)
                     command.method == REACT && e.code == "not_found" -> remove(command) // The message was deleted.
@@ -282,20 +300,36 @@ class Outbox internal constructor(private val client: KithClient) {
         senders.remove(chatId)
     }
 
+    /** Waits until the engine's [revision] changes, or for a backoff. A command that has never left the device does not expire. */
+    private suspend fun awaitUnblocked(command: StoredCommand, revision: Long?, backoff: Backoff) {
+        if (command.firstSentAt == 0L) update(command.id) { clearFirstSentAt() }
+        blockedChats += command.chatId
+        try {
+            withTimeoutOrNull(backoff.nextDelay()) { client.engine?.revision?.first { it != revision } }
+        } finally {
+            blockedChats -= command.chatId
+        }
+    }
+
     /** Uploads the command's file, and records when the command is first sent. */
     private suspend fun prepare(command: StoredCommand) {
         client.guard.check(command.method, command.chatId)
         if (command.hasUpload()) {
-            val ref = client.transfers.upload(command.upload, save = { update(command.id) { upload = it } }) { progress ->
-                entries[command.id]?.let { it.item = it.item.copy(progress = progress) }
-                client.changed(command.chatId)
-            }
             val send = SendRequest.parseFrom(command.request)
-            update(command.id) { request = send.toBuilder().setContent(send.content.withFileRef(ref)).build().toByteString() }
+            val media = client.engine?.upload(command.id, command.chatId, command.upload, isMedia = !send.content.hasFile()) ?: uploadPlain(command)
+            update(command.id) { request = send.toBuilder().setContent(send.content.withMedia(media)).build().toByteString() }
         }
         client.status.first { it in CONNECTED }
         update(command.id) { setFirstSentAt(client.options.clock()).setHead(headOf(command.chatId)) }
         client.store.flush() // If the storage is full, sending is what frees it.
+    }
+
+    private suspend fun uploadPlain(command: StoredCommand): Media {
+        val ref = client.transfers.upload(command.upload, save = { update(command.id) { upload = it } }) { progress ->
+            entries[command.id]?.let { it.item = it.item.copy(progress = progress) }
+            client.changed(command.chatId)
+        }
+        return Media.newBuilder().setRef(ref).build()
     }
 
     private suspend fun send(command: StoredCommand) {
@@ -322,18 +356,18 @@ class Outbox internal constructor(private val client: KithClient) {
     private suspend fun transmit(command: StoredCommand): ByteArray {
         val request = withEpoch(command.method, command.request.toByteArray(), command.epoch)
         val error = try {
-            return client.transmit(command.method, request, command.httpOnly)
+            return client.transmit(command.method, request, command.chatId, command.httpOnly)
         } catch (e: KithError) {
             e
         }
         if (command.rootSeq == 0L || command.epoch.isEmpty() || error.reason != "conversation_not_found") throw error
         val root = GetThreadRequest.newBuilder().setConversationId(command.rootChat).setSeq(command.rootSeq).setEpoch(command.epoch)
         try {
-            client.connection.call(Api.Threads.open(), root.build())
+            client.callOnce(Api.Threads.open(), root.build())
         } catch (e: KithError) {
             throw if (e.retryable || e.reason == "message_lost") e else error
         }
-        return client.transmit(command.method, request, command.httpOnly)
+        return client.transmit(command.method, request, command.chatId, command.httpOnly)
     }
 
     /** Whether an open timeline is about to load the message. A sync returns no messages of a new chat. */

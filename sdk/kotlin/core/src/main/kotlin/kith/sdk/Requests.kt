@@ -25,7 +25,7 @@ internal class EncodedRequest(method: Method<*, *>, request: MessageLite) {
     val id: String = request.field(method.requestIdField)?.readString() ?: randomId()
 
     /** The chat that the request affects, or 0. */
-    val chatId: Long = (request as? ForwardRequest)?.toConversationId ?: request.field(method.conversationIdField)?.readUInt64() ?: 0
+    val chatId: Long = method.chatIdOf(request)
 
     val bytes: ByteArray = ByteArrayOutputStream().also { stream ->
         val output = CodedOutputStream.newInstance(stream)
@@ -39,20 +39,24 @@ internal class EncodedRequest(method: Method<*, *>, request: MessageLite) {
         if (bytes.size > MAX_BYTES) throw KithError("too_large", "the request is larger than $MAX_BYTES bytes")
     }
 
-    /** Returns a stream positioned at a field's value, or null if it is unset. Lite messages have no reflection. */
-    private fun MessageLite.field(number: Int): CodedInputStream? {
-        val input = toByteString().newCodedInput()
-        while (!input.isAtEnd) {
-            val tag = input.readTag()
-            if (WireFormat.getTagFieldNumber(tag) == number) return input
-            input.skipField(tag)
-        }
-        return null
-    }
-
     private companion object {
         const val MAX_BYTES = 64 shl 10
     }
+}
+
+/** Returns the chat that a request affects, or 0. */
+internal fun Method<*, *>.chatIdOf(request: MessageLite): Long =
+    (request as? ForwardRequest)?.toConversationId ?: request.field(conversationIdField)?.readUInt64() ?: 0
+
+/** Returns a stream positioned at a field's value, or null if it is unset. Lite messages have no reflection. */
+private fun MessageLite.field(number: Int): CodedInputStream? {
+    val input = toByteString().newCodedInput()
+    while (!input.isAtEnd) {
+        val tag = input.readTag()
+        if (WireFormat.getTagFieldNumber(tag) == number) return input
+        input.skipField(tag)
+    }
+    return null
 }
 
 /** Adds the epoch in which a request's seqs were read. An epoch that the app has set follows it, and so takes precedence. */
@@ -73,8 +77,11 @@ internal fun <Res : MessageLite> Method<*, Res>.decode(bytes: ByteArray): Res = 
     throw offline(e)
 }
 
-/** Keeps plaintext for an encrypted chat on the device. The server would reject it, but only after seeing it. */
-internal class PlaintextGuard(private val cache: Cache, private val connection: Connection) {
+/**
+ * Keeps plaintext for an encrypted chat on the device. The server would reject it, but only after seeing it. The encryption
+ * engine replaces the guard.
+ */
+internal class PlaintextGuard(private val cache: Cache, private val connection: Connection, private val isEnabled: Boolean = true) {
     /** The chats that the server has confirmed as unencrypted before this connection's first sync. It is null after that sync. */
     private var confirmed: MutableSet<Long>? = null
 
@@ -88,16 +95,16 @@ internal class PlaintextGuard(private val cache: Cache, private val connection: 
 
     /** Throws if the cache shows that the request must not be sent. */
     fun checkCached(method: String, chatId: Long) {
-        if (cache[chatId]?.dialog?.info?.encrypted == true && !ALLOWED.matches(method)) throw refusal()
+        if (isEnabled && cache[chatId]?.dialog?.info?.encrypted == true && !ALLOWED.matches(method)) throw refusal()
     }
 
     /** Is like [checkCached], but asks the server about a chat that this connection has not synced. */
     suspend fun check(method: String, chatId: Long) {
         val isKnown = confirmed?.contains(chatId) ?: (cache[chatId]?.dialog?.hasInfo() == true)
         checkCached(method, chatId)
-        if (chatId == 0L || isKnown || ALLOWED.matches(method)) return
+        if (!isEnabled || chatId == 0L || isKnown || ALLOWED.matches(method)) return
         try {
-            connection.call(Api.Encryption.roster(), RosterRequest.newBuilder().setConversationId(chatId).build())
+            connection.rpc(Api.Encryption.roster().name, RosterRequest.newBuilder().setConversationId(chatId).build().toByteArray())
         } catch (e: KithError) {
             // Users can write to some chats without being members, such as comment threads.
             if (e.reason != "chat_not_encrypted" && e.code !in NO_ACCESS) throw e
@@ -107,7 +114,7 @@ internal class PlaintextGuard(private val cache: Cache, private val connection: 
         throw refusal()
     }
 
-    private fun refusal() = KithError("invalid", "this SDK cannot send to end-to-end encrypted chats", "encryption_required")
+    private fun refusal() = KithError("invalid", "the chat is end-to-end encrypted, and the option encryption is not set", "encryption_required")
 
     private companion object {
         /** The methods that carry no message content. */

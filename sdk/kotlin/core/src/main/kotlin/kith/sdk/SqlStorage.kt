@@ -21,9 +21,21 @@ internal interface Database : Closeable {
 internal class SqlStorage(
     private val file: File,
     private val maxBytes: Long,
+    private val mode: Mode,
     private val connect: (File) -> Database,
     private val isCorruptionError: (Exception) -> Boolean,
 ) : Storage {
+    enum class Mode {
+        /** Replaces a corrupt file with its readable entries. */
+        RECOVERING,
+
+        /** Fails with `store_corrupt`, and leaves a corrupt file as it is. */
+        STRICT,
+
+        /** Is like [STRICT], but neither creates nor changes the file. */
+        READ_ONLY,
+    }
+
     private val corruptFile = File("$file.corrupt")
     private val recoveredFile = File("$file.recovered")
     private var database: Database? = null
@@ -54,6 +66,7 @@ internal class SqlStorage(
         action(open())
     } catch (e: Exception) {
         if (!isCorruption(e)) throw e
+        if (mode != Mode.RECOVERING) throw KithError(KithError.STORAGE, "${file.name} is corrupt", "store_corrupt", cause = e)
         recover()
         corruption = e
         action(open())
@@ -64,7 +77,12 @@ internal class SqlStorage(
 
     private fun open(): Database = database ?: run {
         if (!file.exists() && recoveredFile.exists()) Files.move(recoveredFile.toPath(), file.toPath(), ATOMIC_MOVE)
-        initialize(file).also { database = it }
+        (if (mode == Mode.READ_ONLY) openReadOnly() else initialize(file)).also { database = it }
+    }
+
+    private fun openReadOnly(): Database {
+        if (!file.exists()) throw IOException("$file does not exist")
+        return connect(file).apply { query("PRAGMA query_only = ON") }
     }
 
     private fun initialize(path: File): Database {

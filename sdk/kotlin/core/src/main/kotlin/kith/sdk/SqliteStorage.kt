@@ -12,8 +12,10 @@ import java.sql.SQLException
  *
  * @param maxBytes Limits the file's size. Writes beyond it fail as they do on a full disk.
  */
-class SqliteStorage(file: File, maxBytes: Long = DEFAULT_MAX_DATABASE_BYTES) :
-    Storage by SqlStorage(file, maxBytes, ::JdbcDatabase, { it is SQLException && it.errorCode in CORRUPTION_CODES })
+class SqliteStorage(file: File, maxBytes: Long = DEFAULT_MAX_DATABASE_BYTES) : Storage by jdbcStorage(file, maxBytes, SqlStorage.Mode.RECOVERING)
+
+internal fun jdbcStorage(file: File, maxBytes: Long, mode: SqlStorage.Mode): Storage =
+    SqlStorage(file, maxBytes, mode, ::JdbcDatabase) { it is SQLException && it.errorCode in CORRUPTION_CODES }
 
 /** SQLITE_CORRUPT and SQLITE_NOTADB. */
 private val CORRUPTION_CODES = setOf(11, 26)

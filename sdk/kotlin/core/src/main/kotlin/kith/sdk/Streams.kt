@@ -168,7 +168,7 @@ internal class Streams(private val client: KithClient, private val chatId: Long)
         val endedMeanwhile = HashMap<Long, Long>().also { ended = it }
         isStale = false
         val answers = try {
-            client.connection.call(Api.Assistants.openAnswers(), OpenAnswersRequest.newBuilder().setConversationId(chatId).build()).answersList
+            client.callOnce(Api.Assistants.openAnswers(), OpenAnswersRequest.newBuilder().setConversationId(chatId).build()).answersList
         } catch (e: KithError) {
             isStale = isStale || e.retryable
             if (e.retryable) throw e else emptyList() // The user has lost access.
@@ -186,7 +186,7 @@ internal class Streams(private val client: KithClient, private val chatId: Long)
         val before = textOf(id)
         val request = AnswerTextRequest.newBuilder().setConversationId(chatId).setSeq(id).setOffset(before.text.length).build()
         val piece = try {
-            client.connection.call(Api.Assistants.text(), request).takeIf { it.attempt != 0 }
+            client.callOnce(Api.Assistants.text(), request).takeIf { it.attempt != 0 }
         } catch (e: KithError) {
             if (e.retryable) throw e else null
         }

@@ -63,10 +63,11 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
 
     /** Schedules a delivery receipt if the chat needs one. */
     fun checkDelivery(chatId: Long) {
-        if (cache[chatId]?.unreportedDelivery() != null) deliveries.trySend(Unit)
+        if (cache[chatId]?.let(::unreportedDelivery) != null) deliveries.trySend(Unit)
     }
 
     override fun onConnected() {
+        client.engine?.setConnected(true)
         client.guard.onConnected()
         client.threads.invalidate(null) // Signals are not recovered.
         client.setStatus(Status.SYNCING)
@@ -80,6 +81,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
     }
 
     override fun onDisconnected() {
+        client.engine?.setConnected(false)
         job?.cancel()
         received = null
         client.setStatus(Status.CONNECTING)
@@ -95,9 +97,24 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
 
     override fun onUnsubscribed() = request()
 
-    override fun onEvent(channel: String, event: Event) {
-        val chatId = chatIdOf(channel)
-        if (chatId != null) {
+    override fun onEvent(channel: String, event: Event) = receive(chatIdOf(channel), event, isSignal = false)
+
+    override fun onSignal(event: Event) = receive(chatIdOf(event.channel), event, isSignal = true)
+
+    /** Applies an event that has passed the encryption engine, or needs none. */
+    fun dispatch(chatId: Long?, event: Event, isSignal: Boolean) = when {
+        isSignal -> applySignal(chatId, event)
+        chatId != null && isOpenThread(chatId) -> client.threads[chatId]!!.onEvent(event)
+        else -> applyPublication(chatId, event)
+    }
+
+    private fun receive(chatId: Long?, event: Event, isSignal: Boolean) =
+        client.engine?.onEvent(chatId, event, isSignal) ?: dispatch(chatId, event, isSignal)
+
+    private fun applyPublication(chatId: Long?, event: Event) {
+        if (chatId != null && cache[chatId]?.isLocal == true) {
+            apply(chatId, event)
+        } else if (chatId != null) {
             received?.let { if (it.size < MAX_RECEIVED) it += chatId to event else request() }
             // Until the first sync, the cache may be from before a restore, when the same seqs were other events.
             if (client.status.value == Status.ONLINE && !apply(chatId, event)) request()
@@ -118,8 +135,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         client.emit(KithEvent(chatId, event))
     }
 
-    override fun onSignal(event: Event) {
-        val chatId = chatIdOf(event.channel)
+    private fun applySignal(chatId: Long?, event: Event) {
         val chat = chatId?.let(cache::get)
         when (event.eventType) {
             EVENT_TYPE_TYPED -> client.timelines.setTyping(chatId, event.by, Typed.parseFrom(event.body).activity != Activity.IDLE)
@@ -146,6 +162,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
                 fetchPeers()
                 backoff.reset()
             } catch (e: KithError) {
+                if (client.engine?.failure != null) return // It has been reported.
                 if (e.reason == "invalid_sync_token") cache.clear() else if (!e.retryable) client.options.report(e)
                 backoff.pause()
                 continue
@@ -185,7 +202,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
 
     private suspend fun fetchPage(): SyncResponse {
         val request = SyncRequest.newBuilder().setToken(cache.position.syncToken).setPeople(true).setEvents(EVENTS_PER_CHAT)
-        val page = client.connection.call(Api.Dialogs.sync(), request.build())
+        val page = client.callOnce(Api.Dialogs.sync(), request.build())
         if (page.epoch.isNotEmpty()) client.outbox.adoptEpoch(page.previousEpoch.ifEmpty { page.epoch })
         if (page.reset) client.threads.forgetMarkers()
         cache.applySync(page, client.userId)
@@ -199,7 +216,7 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         for (batch in chats.chunked(PEOPLE_PER_REQUEST)) {
             val request = GetPeopleRequest.newBuilder().addAllUserIds(batch.map { it.dialog.peer }.distinct()).build()
             try {
-                val reply = client.connection.call(Api.People.get(), request)
+                val reply = client.callOnce(Api.People.get(), request)
                 reply.peopleList.forEach(::updatePeer)
                 if (reply.partial) stalePeers += request.userIdsList - reply.peopleList.map { it.userId }.toSet()
             } catch (e: KithError) {
@@ -223,11 +240,13 @@ internal class Sync(private val client: KithClient) : Connection.Listener {
         }
     }
 
+    private fun unreportedDelivery(chat: CachedChat) = if (chat.isLocal || cache.isUnreadable(chat)) null else chat.unreportedDelivery()
+
     /** Returns false if the chat is unavailable. */
     private suspend fun reportDelivery(chat: CachedChat): Boolean {
-        val seq = chat.unreportedDelivery() ?: return true
+        val seq = unreportedDelivery(chat) ?: return true
         try {
-            client.connection.call(Api.Receipts.markDelivered(), MarkDeliveredRequest.newBuilder().setConversationId(chat.id).setSeq(seq).build())
+            client.callOnce(Api.Receipts.markDelivered(), MarkDeliveredRequest.newBuilder().setConversationId(chat.id).setSeq(seq).build())
         } catch (e: KithError) {
             if (e.isUnreachable) return false
             if (e.retryable) throw e

@@ -61,7 +61,7 @@ internal class Threads(private val client: KithClient) {
         while (true) {
             client.awaitOnline()
             try {
-                return client.connection.call(Api.Threads.list(), ListThreadsRequest.newBuilder().setConversationId(chatId).build()).threadsList
+                return client.callOnce(Api.Threads.list(), ListThreadsRequest.newBuilder().setConversationId(chatId).build()).threadsList
             } catch (e: KithError) {
                 if (!e.retryable) return emptyList()
                 backoff.pause()

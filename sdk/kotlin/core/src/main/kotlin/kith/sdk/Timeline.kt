@@ -111,10 +111,15 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
 
     private fun isShort() = log?.let { it.hasOlder && it.messages.size < PAGE_SIZE } == true
 
+    /** Waits until history can be loaded. The messages of an encrypted chat are on the device. */
+    private suspend fun awaitSource() {
+        if (client.cache[chatId]?.let(client.cache::isDecrypted) != true) client.awaitOnline()
+    }
+
     private suspend fun fill() {
         val backoff = Backoff(client.options)
         while (true) {
-            client.awaitOnline()
+            awaitSource()
             if (!isShort()) return
             try {
                 loadPage()
@@ -133,12 +138,12 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
         return added
     }
 
-    private fun staleReactions() = log.takeUnless { client.cache[chatId]?.dialog?.info?.encrypted == true }?.reactions?.staleSeqs().orEmpty()
+    private fun staleReactions() = log.takeUnless { client.cache[chatId]?.let(client.cache::isUnreadable) == true }?.reactions?.staleSeqs().orEmpty()
 
     private suspend fun refreshReactions() {
         val backoff = Backoff(client.options)
         while (true) {
-            client.awaitOnline()
+            awaitSource()
             val log = log ?: return
             val seqs = staleReactions().take(reactionsPerRequest).ifEmpty { return }
             try {
@@ -154,7 +159,7 @@ class Timeline internal constructor(private val client: KithClient, val chatId: 
     }
 
     private suspend fun fetchReactions(seqs: List<Long>): List<MessageReactions> = try {
-        client.connection.call(Api.Reactions.list(), ListReactionsRequest.newBuilder().setConversationId(chatId).addAllSeqs(seqs).build()).messagesList
+        client.callOnce(Api.Reactions.list(), ListReactionsRequest.newBuilder().setConversationId(chatId).addAllSeqs(seqs).build()).messagesList
     } catch (e: KithError) {
         if (e.code in NO_ACCESS) emptyList() else throw e
     }
@@ -195,7 +200,7 @@ internal class Timelines(private val client: KithClient) {
             val chat = client.cache[timeline.chatId]
             val thread = client.threads[timeline.chatId]
             if (thread != null) {
-                client.connection.watch(channel, recovery = thread) { if (it.isNotEmpty()) thread.onEvent(Event.parseFrom(it)) }
+                client.connection.watch(channel, recovery = thread) { if (it.isNotEmpty()) client.sync.onEvent(channel, Event.parseFrom(it)) }
             } else if (chat == null) {
                 client.connection.unwatch(channel)
             } else if (chat.dialog.info.large) {

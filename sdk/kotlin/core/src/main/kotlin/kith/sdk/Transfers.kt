@@ -10,6 +10,7 @@ import java.util.UUID
 import kith.api.v1.Api
 import kith.api.v1.BeginFileRequest
 import kith.api.v1.MessageLimitsRequest
+import kith.engine.v1.Transfer
 import kith.sdk.stored.StoredUpload
 import kotlin.time.Duration.Companion.seconds
 import kotlinx.coroutines.Dispatchers
@@ -20,6 +21,7 @@ import kotlinx.coroutines.launch
 import kotlinx.coroutines.sync.Mutex
 import kotlinx.coroutines.sync.withLock
 import kotlinx.coroutines.withContext
+import okhttp3.HttpUrl
 import okhttp3.MediaType.Companion.toMediaType
 import okhttp3.Request
 import okhttp3.RequestBody.Companion.toRequestBody
@@ -70,19 +72,35 @@ internal class Transfers(private val client: KithClient) {
                 client.store.flush()
             }
         }
-        var offset = if (upload.ref.isEmpty()) 0L else withProbes { tus(ref, Request.Builder().head()) }
-        while (offset != null && offset < upload.bytes) {
-            onProgress(offset.toFloat() / upload.bytes)
-            val chunk = readChunk(upload, offset).toRequestBody("application/offset+octet-stream".toMediaType())
-            val request = Request.Builder().header("Upload-Offset", "$offset").patch(chunk)
-            offset = withProbes { tus(ref, request) }
-        }
-        if (offset == null) {
+        val url = client.http.url("v1/uploads").addPathSegment(ref).build()
+        if (!sendChunks(url, upload, isNew = upload.ref.isEmpty(), onProgress)) {
             save(upload.toBuilder().clearRef().setRequestId(randomId()).build())
             throw offline(IOException("the upload has expired, and must start again"))
         }
         onProgress(1f)
         return ref
+    }
+
+    /** Uploads or downloads a file of the encryption engine. */
+    suspend fun transfer(transfer: Transfer, file: File) {
+        val url = client.http.url(transfer.path.removePrefix("/")).build()
+        if (!transfer.upload) return fetch(url, file, transfer.maxBytes.takeIf { it > 0 } ?: Long.MAX_VALUE, isDurable = true)
+        val upload = describe(file, "", original = true)
+        var progress = 0f
+        val isComplete = retrying({ progress }) { sendChunks(url, upload, isNew = false) { progress = it } }
+        if (!isComplete) throw KithError("not_found", "the upload has expired")
+    }
+
+    /** Sends the chunks that the server lacks. It returns false if the upload no longer exists. */
+    private suspend fun sendChunks(url: HttpUrl, upload: StoredUpload, isNew: Boolean, onProgress: (Float) -> Unit): Boolean {
+        var offset = if (isNew) 0L else withProbes { tus(url, Request.Builder().head()) }
+        while (offset != null && offset < upload.bytes) {
+            onProgress(offset.toFloat() / upload.bytes)
+            val chunk = upload.read(offset, CHUNK_BYTES).toRequestBody("application/offset+octet-stream".toMediaType())
+            val request = Request.Builder().header("Upload-Offset", "$offset").patch(chunk)
+            offset = withProbes { tus(url, request) }
+        }
+        return offset != null
     }
 
     suspend fun download(ref: String, query: Map<String, String>, destination: File) {
@@ -99,24 +117,32 @@ internal class Transfers(private val client: KithClient) {
     private suspend fun downloadAlone(ref: String, query: Map<String, String>, destination: File) {
         val url = client.http.url("v1/files").addPathSegment(ref).apply { for ((name, value) in query) addQueryParameter(name, value) }.build()
         val partial = File("${destination.path}.${digest("$url".toByteArray())}.part")
-        retrying(partial::length) {
-            val request = Request.Builder().url(url)
-            if (partial.length() > 0) request.header("Range", "bytes=${partial.length()}-")
-            client.tokens.withToken { token -> client.http.execute(request, token) { receive(it, partial) } }
-        }
+        val engine = client.engine?.takeIf { ref.startsWith(ENCRYPTED_REF) }
+        if (engine != null) engine.download(ref, partial) else fetch(url, partial)
         accessStorage { Files.move(partial.toPath(), destination.toPath(), StandardCopyOption.REPLACE_EXISTING) }
     }
 
-    private fun receive(response: Response, partial: File) {
+    /** Appends to [partial] what it lacks of [url]. */
+    private suspend fun fetch(url: HttpUrl, partial: File, maxBytes: Long = Long.MAX_VALUE, isDurable: Boolean = false) = retrying(partial::length) {
+        val request = Request.Builder().url(url)
+        if (partial.length() > 0) request.header("Range", "bytes=${partial.length()}-")
+        client.tokens.withToken { token -> client.http.execute(request, token) { receive(it, partial, maxBytes, isDurable) } }
+    }
+
+    private fun receive(response: Response, partial: File, maxBytes: Long, isDurable: Boolean) {
         if (response.code == 416 && partial.delete()) throw offline()
         val input = response.requireSuccess().body!!.byteStream()
         accessStorage { FileOutputStream(partial, response.code == 206) }.use { output ->
             val buffer = ByteArray(DEFAULT_BUFFER_SIZE)
+            var size = partial.length()
             while (true) {
                 val count = input.read(buffer)
                 if (count < 0) break
+                size += count
+                if (size > maxBytes) throw KithError("too_large", "the file is larger than $maxBytes bytes")
                 accessStorage { output.write(buffer, 0, count) }
             }
+            if (isDurable) accessStorage { output.fd.sync() }
         }
     }
 
@@ -135,7 +161,7 @@ internal class Transfers(private val client: KithClient) {
 
     private suspend fun probe() {
         try {
-            client.connection.call(Api.Messages.limits(), MessageLimitsRequest.getDefaultInstance())
+            client.callOnce(Api.Messages.limits(), MessageLimitsRequest.getDefaultInstance())
         } catch (_: KithError) {
             // Only silence matters.
         }
@@ -143,8 +169,8 @@ internal class Transfers(private val client: KithClient) {
     }
 
     /** Sends a tus request, and returns the server's offset, or null if the upload no longer exists. */
-    private suspend fun tus(ref: String, request: Request.Builder): Long? = client.tokens.withToken { token ->
-        request.url(client.http.url("v1/uploads").addPathSegment(ref).build()).header("Tus-Resumable", "1.0.0")
+    private suspend fun tus(url: HttpUrl, request: Request.Builder): Long? = client.tokens.withToken { token ->
+        request.url(url).header("Tus-Resumable", "1.0.0")
         client.http.execute(request, token) {
             when (it.code) {
                 404, 410 -> null
@@ -152,16 +178,6 @@ internal class Transfers(private val client: KithClient) {
                 else -> it.requireSuccess().header("Upload-Offset")?.toLongOrNull() ?: throw offline()
             }
         }
-    }
-
-    private suspend fun readChunk(upload: StoredUpload, offset: Long): ByteArray = withContext(Dispatchers.IO) {
-        val file = File(upload.path)
-        if (file.length() != upload.bytes || file.lastModified() != upload.modifiedAt) {
-            throw KithError(KithError.STORAGE, "the file was changed or deleted before its upload finished")
-        }
-        val chunk = ByteArray(minOf(CHUNK_BYTES, upload.bytes - offset).toInt())
-        accessStorage { RandomAccessFile(file, "r").use { it.apply { seek(offset) }.readFully(chunk) } }
-        chunk
     }
 
     /** Repeats [attempt] until it succeeds, or fails [MAX_STALLS] times in a row without changing [progress]. */
@@ -185,6 +201,7 @@ internal class Transfers(private val client: KithClient) {
 
     private companion object {
         const val CHUNK_BYTES = 1L shl 20
+        const val ENCRYPTED_REF = "kith-encrypted-"
         const val MAX_STALLS = 6
         val PROBE_DELAY = 1.seconds
         val PROBE_INTERVAL = 3.seconds
@@ -192,4 +209,19 @@ internal class Transfers(private val client: KithClient) {
         /** Limits the records of abandoned uploads. */
         const val MAX_UNFINISHED = 100
     }
+}
+
+/** Returns up to [size] bytes of the upload's file, unless it has changed. */
+internal suspend fun StoredUpload.read(offset: Long, size: Long): ByteArray = withContext(Dispatchers.IO) {
+    val file = File(path)
+    if (file.length() != bytes || file.lastModified() != modifiedAt) {
+        throw KithError(KithError.STORAGE, "the file was changed or deleted before its upload finished")
+    }
+    accessStorage { file.readRange(offset, size) }
+}
+
+/** Returns [size] bytes, or fewer at the end of the file. */
+internal fun File.readRange(offset: Long, size: Long): ByteArray = RandomAccessFile(this, "r").use { file ->
+    file.seek(offset)
+    ByteArray((file.length() - offset).coerceIn(0, size).toInt()).also(file::readFully)
 }
