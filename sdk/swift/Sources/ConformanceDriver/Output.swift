@@ -14,6 +14,11 @@ func number(_ value: Int) -> JSONValue {
     .unsigned(UInt64(value))
 }
 
+/// The protocol's chat IDs are signed.
+func signed(_ chatId: UInt64) -> JSONValue {
+    JSONValue(integerLiteral: Int64(bitPattern: chatId))
+}
+
 func describe(_ error: KithError) -> JSONValue {
     [
         "code": .string(error.code.rawValue),
@@ -30,7 +35,7 @@ func describe(_ item: OutboxItem) -> JSONValue {
 
 func describe(_ chat: Chat) -> JSONValue {
     [
-        "id": .unsigned(chat.id),
+        "id": signed(chat.id),
         "title": .string(chat.title),
         "unread": number(chat.unread),
         "last_text": .string(chat.lastMessage?.text ?? ""),

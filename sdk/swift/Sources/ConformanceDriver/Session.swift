@@ -1,5 +1,6 @@
 import Foundation
 import Kith
+import KithEncryption
 
 #if canImport(FoundationNetworking)
     import FoundationNetworking
@@ -12,12 +13,14 @@ struct Command: Decodable {
     }
 
     let op: String
-    let chat, seq: UInt64?
-    let text, user, path, id, name, token, following, dir, userId, corrupt: String?
+    let chat: Int64?
+    let seq: UInt64?
+    let text, user, path, id, name, token, following, dir, userId, corrupt, method: String?
     let url, tokenUrl: URL?
     let emoji: [String]?
     let tail, clockOffsetMs: Int?
-    let foreground, full, stayConnected, defaultBackoff: Bool?
+    let foreground, full, stayConnected, defaultBackoff, encryption, encrypted: Bool?
+    let request: EngineRequest?
     let signIn: SignIn?
 }
 
@@ -95,7 +98,7 @@ final class Session {
     }
 
     private func run(_ command: Command, _ kith: KithClient) async throws -> JSONValue {
-        let chat = command.chat ?? 0
+        let chat = UInt64(bitPattern: command.chat ?? 0)
         let seq = command.seq ?? 0
         let text = command.text ?? ""
         let name = command.name ?? ""
@@ -129,7 +132,10 @@ final class Session {
         case "typing": kith.sendTyping(chat)
         case "watch_user": observe(kith.watchUser(command.user ?? "")) { self.online[$0.userId] = .bool($0.presence?.online ?? false) }
         case "register_push": try await kith.registerPush(API.PushAddress(provider: .fcm, token: command.token ?? ""))
-        case "create_group": return try await ["chat": .unsigned(kith.call(API.Groups.create, .init(name: name)).conversationId)]
+        case "create_group":
+            let request = API.CreateGroupRequest(name: name, encrypted: command.encrypted ?? false)
+            return try await ["chat": .unsigned(kith.call(API.Groups.create, request).conversationId)]
+        case "engine": return try await callEngine(command.method ?? "", command.request ?? EngineRequest(), on: kith.encryption)
         case "sign_in_methods": return try await ["password_sign_up": .bool(kith.call(API.SignIn.methods, .init()).passwordSignUp)]
         default: throw DriverError(message: "unknown op")
         }
@@ -149,6 +155,9 @@ final class Session {
         if let tokenURL = command.tokenUrl { getToken = { try await fetchToken(tokenURL) } }
         let offset = Double(command.clockOffsetMs ?? 0) / 1000
         var options = KithOptions(clock: { Date() + offset }, onError: { probe.report($0) })
+        if command.encryption == true {
+            options.encryption = Encryption(directory: URL(filePath: directory).appending(path: "encryption"))
+        }
         if command.defaultBackoff != true {
             options.minBackoff = .milliseconds(10)
             options.maxBackoff = .milliseconds(200)
@@ -182,7 +191,7 @@ final class Session {
         timelines.updateValue(timeline, forKey: timeline.chatId)?.close()
         let observer = Task {
             for await messages in timeline.messages {
-                write(["timeline": .unsigned(timeline.chatId), "messages": .array(messages.suffix(tail).map(describe))])
+                write(["timeline": signed(timeline.chatId), "messages": .array(messages.suffix(tail).map(describe))])
             }
         }
         observers.append(observer)
@@ -214,8 +223,9 @@ final class Session {
             "unread_count": number(kith.unreadCount.value),
             "chats": .array(kith.chats.value.map(describe)),
             "requests": .array(kith.chats.value.filter(\.isRequest).map { .unsigned($0.id) }),
-            "timelines": .object(Dictionary(uniqueKeysWithValues: timelines.map { (String($0.key), describe($0.value)) })),
+            "timelines": .object(Dictionary(uniqueKeysWithValues: timelines.map { (String(Int64(bitPattern: $0.key)), describe($0.value)) })),
             "threads": .array(threadStates),
+            "encryption": describe(kith.encryption),
             "online": .object(online),
             "errors": .array(probe.errors.map(describe)),
             "events": .array(eventTypes.map(JSONValue.string)),

@@ -114,7 +114,7 @@ struct EncodedRequest {
             throw KithError(.invalid, "the request cannot be encoded as a JSON object")
         }
         id = if case .string(let id) = fields["request_id"], !id.isEmpty { id } else { randomId() }
-        chatId = if case .unsigned(let id) = fields["to_conversation_id"] ?? fields["conversation_id"] { id } else { 0 }
+        chatId = (fields["to_conversation_id"] ?? fields["conversation_id"])?.asChatId ?? 0
         if method.traits.contains(.requestId) { fields["request_id"] = .string(id) }
         json = try JSON.encode(fields)
         if json.count > Self.maxBytes {

@@ -1,4 +1,4 @@
-/// The chats and the sync token. Call `changed` after modifying a chat.
+/// The chats and the sync token. Call `changed` after modifying a chat. It stores nothing that the engine has decrypted.
 @KithActor
 final class Cache {
     struct Position: Codable {
@@ -22,6 +22,9 @@ final class Cache {
     private unowned let client: KithClient
     private var byId: [UInt64: CachedChat] = [:]
 
+    /// The engine's latest update of each encrypted chat, which can arrive before the chat.
+    private var updates: [UInt64: EngineOutput.ChatUpdate] = [:]
+
     /// The chats that have cached messages, least recently changed first.
     private var withMessages: [CachedChat] = []
 
@@ -37,6 +40,14 @@ final class Cache {
 
     subscript(id: UInt64) -> CachedChat? {
         byId[id]
+    }
+
+    func isDecrypted(_ chat: CachedChat) -> Bool {
+        client.engine != nil && (chat.info.encrypted || updates[chat.id] != nil)
+    }
+
+    func isUnreadable(_ chat: CachedChat) -> Bool {
+        client.engine == nil && chat.info.encrypted
     }
 
     /// Loads the cache. It drops the cache if any part is unreadable or missing, or if its owner is unknown.
@@ -61,6 +72,7 @@ final class Cache {
         position = stored
         for storedChat in storedChats {
             let chat = CachedChat(storedChat, me: client.userId)
+            if isDecrypted(chat) { chat.reload() }  // A client without the engine stores ciphertext.
             byId[chat.id] = chat
         }
         withMessages = chats.filter { !$0.log.messages.isEmpty }.sorted { $0.activeAt < $1.activeAt }
@@ -73,18 +85,50 @@ final class Cache {
         for synced in page.dialogs {
             guard let id = synced.dialog?.conversationId else { continue }
             if synced.left {
-                remove(id)
+                if byId[id]?.isLocal != true { remove(id) }
                 continue
             }
             let chat = byId[id] ?? CachedChat(synced, me: client.userId)
             byId[id] = chat
+            chat.isLocal = false
             chat.applySync(synced)
+            if let update = updates[id] { chat.applyDecrypted(update) }
             if isIncremental { chat.lastSynced = chat.state.last?.seq ?? 0 }
             if chat.peer?.userId.exact != chat.dialog.peer.exact { chat.peer = nil }
             chat.peer = people[chat.dialog.peer.exact] ?? chat.peer
             changed(chat)
         }
         setPosition(token: page.token, isPartial: page.more, epoch: page.epoch.isEmpty ? nil : page.epoch)
+    }
+
+    /// Applies what the encryption engine knows about a chat.
+    func apply(_ update: EngineOutput.ChatUpdate) {
+        let id = update.status.chatId
+        let isRemoved = update.removed == true
+        updates[id] = isRemoved ? nil : update
+        if update.local?.left == true || (isRemoved && byId[id]?.isLocal == true) { return remove(id) }
+        if let synced = update.local {
+            let local = byId[id] ?? CachedChat(synced, me: client.userId)
+            byId[id] = local
+            local.isLocal = true
+            local.applySync(synced)
+            local.peer = local.peer ?? chats.compactMap(\.peer).first { $0.userId.exact == local.dialog.peer.exact }
+        }
+        guard let chat = byId[id] else { return }
+        if update.reload == true || isRemoved { chat.reload() }
+        chat.applyDecrypted(update)
+        if update.local != nil || isRemoved {
+            changed(chat)
+        } else {
+            client.changed(id)
+        }
+    }
+
+    /// Extends the chats to the engine's last messages, which can be newer than the cache after a crash.
+    func extendToDecrypted() {
+        for (id, update) in updates {
+            if let chat = byId[id], let seq = update.last?.seq, seq > chat.log.through { chat.reload(through: seq) }
+        }
     }
 
     func changed(_ chat: CachedChat) {
@@ -107,9 +151,10 @@ final class Cache {
         savePosition()
     }
 
-    func clear() {
-        for id in byId.keys {
-            remove(id)
+    func clear(keepLocal: Bool = true) {
+        if !keepLocal { updates = [:] }
+        for chat in chats where !(keepLocal && chat.isLocal) {
+            remove(chat.id)
         }
         setPosition(token: "", isPartial: false, epoch: nil)
     }
@@ -121,16 +166,24 @@ final class Cache {
     }
 
     private func save(_ id: UInt64) {
-        client.store.writeLater(Keys.chat + String(id)) { [chat = byId[id]] in chat?.stored(limit: Self.maxMessages) }
+        client.store.writeLater(Keys.chat + String(id)) { [unowned self] in
+            guard let chat = byId[id], !chat.isLocal else { return nil }
+            return isDecrypted(chat) ? chat.storedWithoutContent : chat.stored(limit: Self.maxMessages)
+        }
+        if byId[id]?.isLocal == true { savePosition() }  // It may have been among the stored chats.
         client.changed(id)
     }
 
     private func setPosition(token: String, isPartial: Bool, epoch: String?) {
-        position = Position(syncToken: token, isPartial: isPartial, chatCount: byId.count, epoch: epoch)
+        position = Position(syncToken: token, isPartial: isPartial, epoch: epoch)
         savePosition()
     }
 
     private func savePosition() {
-        client.store.writeLater(Keys.position) { [position] in position }
+        client.store.writeLater(Keys.position) { [unowned self] in
+            var stored = position
+            stored.chatCount = chats.filter { !$0.isLocal }.count
+            return stored
+        }
     }
 }

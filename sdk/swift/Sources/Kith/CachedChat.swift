@@ -18,6 +18,9 @@ final class CachedChat {
     private(set) var log: MessageLog
     var peer: API.PersonItem?
 
+    /// Whether the chat comes from the encryption engine, because the server does not list it.
+    var isLocal = false
+
     /// The seq of the last message that an incremental sync returned. A new chat has no events, so the log may lack it.
     var lastSynced: UInt64 = 0
 
@@ -38,7 +41,7 @@ final class CachedChat {
 
     /// The seq to report as delivered. A full sync does not count, because it would take a request for each chat.
     var unreportedDelivery: UInt64? {
-        guard info.type == .direct, dialog.side != .asked, !info.encrypted else { return nil }
+        guard info.type == .direct, dialog.side != .asked else { return nil }
         let seq = max(lastSynced, log.messages.last?.seq ?? 0)
         return seq > max(state.delivered, state.read) ? seq : nil
     }
@@ -74,6 +77,29 @@ final class CachedChat {
             peer: peer,
             reactions: Dictionary(uniqueKeysWithValues: messages.filter { !$0.reactions.isEmpty }.map { ($0.sentSeq, $0.reactions) }),
             staleReactions: messages.map(\.sentSeq).filter { !log.reactions.isFresh($0) })
+    }
+
+    /// The stored form without any message or draft.
+    var storedWithoutContent: StoredChat {
+        var dialog = dialog
+        dialog.state?.last = nil
+        dialog.settings?.draft = nil
+        let synced = API.SyncedDialog(dialog: dialog, more: log.through > 0, through: log.through)
+        return StoredChat(synced: synced, peer: peer, reactions: [:], staleReactions: [])
+    }
+
+    /// Drops the messages in memory. An open timeline loads them again.
+    func reload(through: UInt64? = nil) {
+        log = MessageLog(chatId: id, through: through ?? log.through)
+    }
+
+    /// Replaces the last message and the draft, which the server cannot read in an encrypted chat.
+    func applyDecrypted(_ update: EngineOutput.ChatUpdate) {
+        var settings = dialog.settings ?? API.DialogSettings()
+        settings.draft = update.draft
+        dialog.settings = settings
+        dialog.info?.encrypted = update.removed != true
+        state.last = update.last
     }
 
     func withReceipt(_ message: Message) -> Message {

@@ -20,6 +20,9 @@ struct FieldName: CodingKey {
     let stringValue: String
     var intValue: Int? { nil }
 
+    /// Whether the field can have the ID of a chat that exists only on this device. See `JSONValue.chatId`.
+    var isChatId: Bool { stringValue.hasSuffix("conversation_id") }
+
     init(stringValue: String) {
         self.stringValue = stringValue
     }
@@ -38,7 +41,9 @@ struct FieldDecoder {
     }
 
     func decode<T: Decodable>(_ name: String, _ zero: T) throws -> T {
-        try container.decodeIfPresent(T.self, forKey: FieldName(stringValue: name)) ?? zero
+        let key = FieldName(stringValue: name)
+        if T.self == UInt64.self && key.isChatId { return try container.decodeIfPresent(JSONValue.self, forKey: key)?.asChatId as? T ?? zero }
+        return try container.decodeIfPresent(T.self, forKey: key) ?? zero
     }
 }
 
@@ -51,7 +56,9 @@ struct FieldEncoder {
     }
 
     mutating func encode(_ name: String, _ value: some Encodable) throws {
-        try container.encode(value, forKey: FieldName(stringValue: name))
+        let key = FieldName(stringValue: name)
+        if key.isChatId, let id = value as? UInt64 { return try container.encode(JSONValue.chatId(id), forKey: key) }
+        try container.encode(value, forKey: key)
     }
 
     mutating func encode<T: Encodable & Equatable>(_ name: String, _ value: T, unless zero: T) throws {

@@ -73,6 +73,9 @@ final class CommandQueue {
     private var senders: [UInt64: Job] = [:]
     private var lastOrder: Int64 = 0
 
+    /// The encrypted chats that have refused their next item, until their status changes.
+    private var blockedChats: Set<UInt64> = []
+
     var items: [OutboxItem] { entries.filter { $0.command.seq == nil }.map(\.item) }
     var hasWaiting: Bool { entries.contains { $0.command.isWaiting } }
 
@@ -137,6 +140,15 @@ final class CommandQueue {
         changed(command.chatId)
     }
 
+    /// Fails a chat's pending items.
+    func failAll(in chatId: UInt64, with error: KithError) {
+        senders[chatId]?.cancel()
+        for entry in entries where entry.command.chatId == chatId && entry.command.isWaiting {
+            update(entry.command.id) { $0.error = error }
+        }
+        client.store.flush()
+    }
+
     /// Gives the items without an epoch the one in which they were queued.
     func adoptEpoch(of page: API.SyncResponse) {
         for entry in entries where entry.command.epoch == nil && !page.epoch.isEmpty {
@@ -190,6 +202,10 @@ final class CommandQueue {
 
     // MARK: Reading the queue
 
+    func upload(of id: String) -> StoredUpload? {
+        entry(id)?.command.upload
+    }
+
     /// Returns the user's queued reactions in a chat, by the seq of their message.
     func pendingReactions(_ chatId: UInt64) -> [UInt64: [String]] {
         let requests = entries.filter { $0.command.chatId == chatId && $0.command.isWaiting }.compactMap(\.reaction)
@@ -229,11 +245,14 @@ final class CommandQueue {
         return messages
     }
 
-    /// Waits until the server has answered the items that are pending now, except for uploads and the items behind them.
+    /// Waits until the server has answered the items that are pending now, except for uploads, the items behind them and
+    /// blocked chats.
     func waitForReplies(timeout: Duration) async throws {
         let queues = Dictionary(grouping: entries.map(\.command).filter(\.isWaiting), by: \.chatId).values
         let ids = Set(queues.flatMap { queue in queue.prefix { $0.upload == nil } }.map(\.id))
-        try await client.changes.wait(timeout: timeout) { !entries.contains { $0.command.isWaiting && ids.contains($0.command.id) } }
+        try await client.changes.wait(timeout: timeout) {
+            !entries.contains { $0.command.isWaiting && ids.contains($0.command.id) && !blockedChats.contains($0.command.chatId) }
+        }
     }
 
     /// Also waits until the cache has the acknowledged messages.
@@ -241,10 +260,10 @@ final class CommandQueue {
         let isDone = { self.entries.allSatisfy { $0.command.error != nil } }
         if !isDone() {
             try await client.lifecycle.withConnection {
-                _ = try await client.changes.wait { isDone() || client.status.value == .signedOut }
+                _ = try await client.changes.wait { isDone() || client.status.value == .signedOut || client.engine?.failure != nil }
             }
         }
-        guard isDone() else { throw KithError.signedOut }
+        guard isDone() else { throw client.engine?.failure ?? KithError.signedOut }
         client.store.flush()
     }
 
@@ -262,7 +281,8 @@ final class CommandQueue {
         let backoff = Backoff(client.options)
         while true {
             try await client.changes.wait { (client.status.value.isConnected && !awaitsEpoch) || next(in: chatId) == nil }
-            guard let command = next(in: chatId) else { break }
+            guard let command = next(in: chatId), client.engine?.failure == nil else { break }
+            let revision = client.engine?.revision
             do {
                 if command.firstSentAt == nil { try await prepare(command) }
                 try await send(command.id)
@@ -272,6 +292,10 @@ final class CommandQueue {
                 if error.isUnreachable && !client.hasUnavailableChats.value { client.sync.request() }
                 if error.code == .offline && !client.status.value.isConnected {
                     continue  // The connection has its own backoff.
+                } else if client.engine?.failure != nil {
+                    break  // A client that can open the encryption store sends the item.
+                } else if error.code == .blocked {
+                    try await waitUntilUnblocked(command, revision: revision, timeout: backoff.nextDelay())
                 } else if error.retryable || error.code == .unauthorized {
                     try await backoff.pause()
                 } else if Self.readMarkers.contains(command.method) {
@@ -288,17 +312,20 @@ final class CommandQueue {
         senders[chatId] = nil
     }
 
+    /// Waits until the engine's `revision` changes. A command that has never left the device does not expire.
+    private func waitUntilUnblocked(_ command: StoredCommand, revision: Int?, timeout: Duration) async throws {
+        if command.firstSentAt == nil { update(command.id) { $0.firstSentAt = nil } }
+        blockedChats.insert(command.chatId)
+        defer { blockedChats.remove(command.chatId) }
+        try await client.changes.wait(timeout: timeout) { client.engine?.revision != revision }
+    }
+
     /// Uploads the command's file, and records when the command is first sent.
     private func prepare(_ command: StoredCommand) async throws {
         try await client.plaintextGuard.check(command.method, chatId: command.chatId)
         if let upload = command.upload, var request = command.request(of: API.Messages.send) {
-            let ref = try await client.transfers.attemptUpload(upload) { state in
-                update(command.id) { $0.upload = state }
-            } onProgress: { fraction in
-                entry(command.id)?.item.progress = fraction
-                client.changed(command.chatId)
-            }
-            request.content = try request.content?.withFileRef(ref)
+            let media = try await uploadMedia(upload, of: command, isDocument: request.content?.file != nil)
+            request.content = try request.content?.withMedia(media)
             let json = try JSON.encode(request).utf8String
             update(command.id) { $0.request = json }
         }
@@ -308,6 +335,17 @@ final class CommandQueue {
             $0.head = head(of: command.chatId)
         }
         client.store.flush()  // If the storage is full, sending is what frees it.
+    }
+
+    private func uploadMedia(_ upload: StoredUpload, of command: StoredCommand, isDocument: Bool) async throws -> API.Media {
+        if let encrypted = try await client.engine?.upload(upload, of: command, isMedia: !isDocument) { return encrypted }
+        let ref = try await client.transfers.attemptUpload(upload) { state in
+            update(command.id) { $0.upload = state }
+        } onProgress: { fraction in
+            entry(command.id)?.item.progress = fraction
+            client.changed(command.chatId)
+        }
+        return API.Media(ref: ref)
     }
 
     private func send(_ id: String) async throws {
@@ -346,7 +384,7 @@ final class CommandQueue {
             guard var root = command.root, let epoch = command.epoch else { throw error }
             root.epoch = epoch
             do {
-                _ = try await client.connection.call(API.Threads.open, root)
+                _ = try await client.callOnce(API.Threads.open, root)
             } catch let failure as KithError {
                 throw failure.retryable || failure.reason == "message_lost" ? failure : error
             }

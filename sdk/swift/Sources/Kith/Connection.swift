@@ -110,11 +110,6 @@ final class Connection {
         return try reply.payload() ?? decodeResponse(Data("{}".utf8))
     }
 
-    @discardableResult
-    func call<Request, Response>(_ method: APIMethod<Request, Response>, _ request: Request) async throws -> Response {
-        try await rpc(method.name, JSON.encode(request))
-    }
-
     /// Subscribes to a channel on this and later connections, unless it is already watched.
     func watch(
         _ channel: String, data: JSONValue? = nil, recovery: (any Recovery)? = nil,

@@ -53,11 +53,10 @@ extension API.Content {
         return content
     }
 
-    func withFileRef(_ ref: String) throws -> API.Content {
+    func withMedia(_ media: API.Media) throws -> API.Content {
         guard image != nil || video != nil || voice != nil || file != nil else {
             throw KithError(.invalid, "the content must be an image, a video, a voice message or a file")
         }
-        let media = API.Media(ref: ref)
         var content = self
         content.image?.media = media
         content.video?.media = media

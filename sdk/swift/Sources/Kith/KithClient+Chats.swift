@@ -7,7 +7,8 @@ extension KithClient {
     public func openDirect(_ userId: String) async throws -> UInt64 {
         let existing = try performNow {
             cache.chats.first { chat in
-                chat.dialog.peer.exact == userId.exact && chat.info.type == .direct && !chat.info.encrypted && !chat.isEmptyRequest
+                let canSend = !chat.isLocal && !chat.isEmptyRequest && !cache.isUnreadable(chat)
+                return chat.dialog.peer.exact == userId.exact && chat.info.type == .direct && canSend
             }
         }
         if let existing { return existing.id }
@@ -160,11 +161,11 @@ extension KithClient {
     @discardableResult
     public func sendFile(_ chatId: UInt64, file: URL, content: API.Content, replyTo: UInt64? = nil) throws -> String {
         let upload = try StoredUpload(file: file, mime: "", original: false)
-        return try queueMessage(chatId, content: content.withFileRef(""), replyTo: replyTo, upload: upload)
+        return try queueMessage(chatId, content: content.withMedia(API.Media()), replyTo: replyTo, upload: upload)
     }
 
     /// Uploads a file, and returns its ref for an album or a profile photo. After a failure or a restart, call it with the
-    /// same file to resume.
+    /// same file to resume. The file is never end-to-end encrypted.
     ///
     /// - Parameter onProgress: Receives fractions from 0 to 1. It must not block.
     public func upload(

@@ -38,12 +38,17 @@ public final class KithClient {
 
     public nonisolated var outbox: Outbox { Outbox(client: self) }
 
+    /// The recovery key, safety numbers, secret chats and backups. It needs ``KithOptions/encryption``.
+    public nonisolated var encryption: ClientEncryption { ClientEncryption(client: self) }
+
     /// The user's ID. It is empty only if the storage is new, `open` got no `userId`, and `getToken` has not succeeded yet.
     public nonisolated var userId: String { owner?.userId ?? "" }
 
     let options: KithOptions
     let http: HTTP
     nonisolated let outboxItems = StateStream<[OutboxItem]>([])
+    nonisolated let deviceStatus: StateStream<DeviceStatus>
+    nonisolated let encryptedChats = StateStream<[UInt64: ChatStatus]>([:])
 
     /// Is notified when the status, the connection or the outbox changes.
     let changes = Condition()
@@ -57,6 +62,7 @@ public final class KithClient {
     private(set) lazy var cache = Cache(self)
     private(set) lazy var commands = CommandQueue(self)
     private(set) lazy var connection = Connection(self)
+    private(set) lazy var engine = options.encryption.map { EngineHost(self, options: $0) }
     private(set) lazy var plaintextGuard = PlaintextGuard(self)
     private(set) lazy var presence = Presence(self)
     private(set) lazy var sync = Sync(self)
@@ -82,6 +88,9 @@ public final class KithClient {
         set { lockedOwner.withLock { $0 = newValue } }
     }
 
+    /// The owner, once a token has named its tenant.
+    private var verifiedOwner: Owner? { owner == .provisional(userId) ? nil : owner }
+
     private var fetchToken: (@Sendable () async throws -> String)? {
         if auth == nil { return getToken }
         return { @KithActor [weak self] in
@@ -99,6 +108,7 @@ public final class KithClient {
         self.getToken = getToken
         self.auth = auth
         self.options = options
+        deviceStatus = StateStream(DeviceStatus(options.encryption == nil ? .unavailable : .starting))
         expectedUserId = userId
         self.stayConnected = stayConnected
     }
@@ -118,6 +128,8 @@ public final class KithClient {
     ///   - userId: The expected user. Their stored data is returned without waiting up to 3 seconds for `getToken`. A token
     ///     for another user is never used: it signs the client out, or as `token` throws `session_mismatch`, and the data is kept.
     ///   - stayConnected: Keeps the connection after `setForeground(false)`, for example for calls.
+    /// - Throws: The reason `store_in_use` if another client has the encryption store. After `wrong_store_key` or
+    ///   `store_corrupt`, the client opens so that it can sign out: `onError` gets that error, and all calls fail with it.
     public static func open(
         url: URL,
         storage: any Storage,
@@ -134,6 +146,7 @@ public final class KithClient {
         guard .zero < options.minBackoff, options.minBackoff <= options.maxBackoff else {
             throw KithError(.invalid, "minBackoff must be positive, and at most maxBackoff")
         }
+        try options.encryption?.checkKey()
         let client = try KithClient(
             url: url, storage: storage, getToken: getToken, auth: auth, options: options, userId: userId, stayConnected: stayConnected)
         do {
@@ -184,6 +197,8 @@ public final class KithClient {
         unreadCountByType.finish()
         hasUnavailableChats.finish()
         outboxItems.finish()
+        deviceStatus.finish()
+        encryptedChats.finish()
         eventStreams.finish()
     }
 
@@ -210,8 +225,7 @@ public final class KithClient {
     ///   - deviceToken: The APNs token from `application(_:didRegisterForRemoteNotificationsWithDeviceToken:)`.
     ///   - voipToken: The PushKit token, if the app reports calls to CallKit.
     public func registerPush(deviceToken: Data, voipToken: Data? = nil) async throws {
-        let hex = { (token: Data) in token.map { String(format: "%02x", $0) }.joined() }
-        try await registerPush(API.PushAddress(provider: .apns, token: hex(deviceToken), voipToken: voipToken.map(hex) ?? ""))
+        try await registerPush(API.PushAddress(provider: .apns, token: deviceToken.hex, voipToken: voipToken?.hex ?? ""))
     }
 
     /// Registers this device with any push provider, such as FCM.
@@ -259,12 +273,11 @@ public final class KithClient {
         let backoff = Backoff(options)
         var attemptsLeft = traits.isDisjoint(with: [.query, .requestId]) ? 1 : Self.maxCallAttempts
         try plaintextGuard.checkCached(method.name, chatId: encoded.chatId)
-        if !traits.usesHTTP { try await changes.wait(timeout: Self.firstAttemptWait) { connection.hasAttempted } }
+        if !traits.usesHTTP, let engine, let response: Response = try await tryOffline({ try await engine.request(method.name, json) }) {
+            return response
+        }
         while true {
-            if !traits.usesHTTP {
-                let isReady = try await changes.wait(timeout: Self.connectWait) { connection.isConnected || status.value == .signedOut }
-                guard isReady else { throw KithError.offline() }
-            }
+            if !traits.usesHTTP { try await waitForConnection() }
             do {
                 if traits.contains(.noToken) { return try await http.post(method.name, encoded.json) }
                 if status.value == .signedOut { throw KithError.signedOut }
@@ -277,7 +290,37 @@ public final class KithClient {
         }
     }
 
+    /// Calls a method once over the WebSocket. It throws `offline` at once if it needs a connection and has none.
+    @discardableResult
+    func callOnce<Request, Response>(_ method: APIMethod<Request, Response>, _ request: Request) async throws -> Response {
+        try await transmit(method.name, JSON.encode(request), overHTTP: false)
+    }
+
+    /// Lets the engine answer from the device while there is no connection. It returns nil if there is one, or if `action`
+    /// needs one.
+    func tryOffline<T: Sendable>(_ action: @KithActor () async throws -> T?) async throws -> T? {
+        do {
+            return connection.isConnected ? nil : try await action()
+        } catch let error as KithError where error.code == .offline {
+            return nil
+        }
+    }
+
+    /// Waits briefly for a connection, and throws without one.
+    func waitForConnection() async throws {
+        try await changes.wait(timeout: Self.firstAttemptWait) { connection.hasAttempted }
+        let isReady = try await changes.wait(timeout: Self.connectWait) { connection.isConnected || status.value == .signedOut }
+        guard isReady else { throw KithError.offline() }
+        if status.value == .signedOut { throw KithError.signedOut }
+    }
+
+    /// Sends a request through the encryption engine, if there is one.
     func transmit<Response: Decodable & Sendable>(_ method: String, _ json: Data, overHTTP: Bool) async throws -> Response {
+        if let engine, let response: Response = try await engine.request(method, json) { return response }
+        return try await transmitRaw(method, json, overHTTP: overHTTP)
+    }
+
+    func transmitRaw<Response: Decodable & Sendable>(_ method: String, _ json: Data, overHTTP: Bool) async throws -> Response {
         guard overHTTP else { return try await connection.rpc(method, json) }
         return try await tokens.withToken { try await http.post(method, json, token: $0) }
     }
@@ -413,6 +456,8 @@ public final class KithClient {
         try commands.load()
         try cache.load(hasOwner: hadOwner)
         isLoaded = true
+        if let verifiedOwner { try engine?.open(verifiedOwner) }
+        try await changes.wait { engine?.isOpening != true }
         changed(0)
         tick()
         publish()
@@ -457,7 +502,7 @@ public final class KithClient {
     private func signOutDevice() async throws {
         let device = try await Claims(token: tokens.get()).device ?? ""
         let request = try EncodedRequest(API.Devices.signOut, API.SignOutDeviceRequest(deviceId: device))
-        let _: JSONValue = try await transmit(API.Devices.signOut.name, request.json, overHTTP: true)
+        let _: JSONValue = try await transmitRaw(API.Devices.signOut.name, request.json, overHTTP: true)
     }
 
     /// Binds the storage to a token's user. A running client never changes its user.
@@ -478,21 +523,30 @@ public final class KithClient {
         if let owner, !isSameUser { try store.deactivate(owner) }
         try store.activate(next)
         owner = next
-        if isLoaded { try commands.load() }
+        guard isLoaded else { return }
+        do {
+            try engine?.open(next)
+        } catch let error as KithError {
+            options.onError(error)
+        }
+        try commands.load()
     }
 
     private func stopWork() {
         scope.cancel()
         connection.stop()
+        engine?.close()
     }
 
     private func erase(keepOutbox: Bool) throws {
         clearMemory()
+        let erasure = Result { try verifiedOwner.map { try engine?.erase($0) } }
         try store.eraseUserData(of: owner, keepOutbox: keepOutbox)
+        _ = try erasure.get()
     }
 
     private func clearMemory() {
-        cache.clear()
+        cache.clear(keepLocal: false)
         threads.clear()
         commands.clear()
         publish()

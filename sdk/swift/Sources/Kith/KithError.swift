@@ -29,6 +29,8 @@ public struct KithError: LocalizedError, Equatable, Sendable {
         public static let outboxFull = Self(rawValue: "outbox_full")
         /// A time limit has passed. For an outbox item, it is too old to retry safely, and may have been sent.
         public static let expired = Self(rawValue: "expired")
+        /// An encrypted chat cannot send until its status changes. See ``ClientEncryption/chats``.
+        public static let blocked = Self(rawValue: "blocked")
         /// The user must sign in again.
         public static let unauthorized = Self(rawValue: "unauthorized")
         /// The request is malformed.
@@ -73,7 +75,7 @@ public struct KithError: LocalizedError, Equatable, Sendable {
     }
 
     /// Whether the same request can succeed later. Retry a command with the same request ID.
-    public var retryable: Bool { [.offline, .exhausted, .overloaded, .unknown].contains(code) }
+    public var retryable: Bool { [.offline, .blocked, .exhausted, .overloaded, .unknown].contains(code) }
 
     public var errorDescription: String? { message }
 }

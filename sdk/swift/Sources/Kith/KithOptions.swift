@@ -11,6 +11,8 @@ public struct KithOptions: Sendable {
     public var maxBackoff: Duration
     /// Makes the network connections. By default, each client has its own ``URLSessionTransport``.
     public var transport: (any Transport)?
+    /// Turns on end-to-end encryption. Without it, the client can neither read nor send in encrypted chats.
+    public var encryption: Encryption?
     /// Receives errors of background work, such as a failed write. It must not block.
     public var onError: @Sendable (KithError) -> Void
 
@@ -20,6 +22,7 @@ public struct KithOptions: Sendable {
         minBackoff: Duration = .milliseconds(500),
         maxBackoff: Duration = .seconds(20),
         transport: (any Transport)? = nil,
+        encryption: Encryption? = nil,
         onError: @escaping @Sendable (KithError) -> Void = { _ in }
     ) {
         self.device = device
@@ -27,6 +30,7 @@ public struct KithOptions: Sendable {
         self.minBackoff = minBackoff
         self.maxBackoff = maxBackoff
         self.transport = transport
+        self.encryption = encryption
         self.onError = onError
     }
 

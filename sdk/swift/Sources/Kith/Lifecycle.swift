@@ -57,7 +57,7 @@ final class Lifecycle {
         guard let value = foreground, value || !isReported else { return }
         client.scope.launch { [self] in
             do {
-                try await connection.call(API.Push.setForeground, API.SetForegroundRequest(foreground: value))
+                try await client.callOnce(API.Push.setForeground, API.SetForegroundRequest(foreground: value))
             } catch let error as KithError {
                 if error.retryable { return }
             }

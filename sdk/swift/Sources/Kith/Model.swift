@@ -36,7 +36,7 @@ public struct Chat: Identifiable, Equatable, Sendable {
     /// The number of unread messages that mention the user.
     public var mentions: Int { dialog.state?.mentions ?? 0 }
 
-    /// Whether the chat is end-to-end encrypted. This SDK can neither read nor send its messages.
+    /// Whether the chat is end-to-end encrypted. Reading and sending its messages needs ``KithOptions/encryption``.
     public var encrypted: Bool { dialog.info?.encrypted ?? false }
 
     /// Whether the chat is a message request, for ``KithClient/accept(_:)`` or ``KithClient/decline(_:)``.

@@ -1,4 +1,5 @@
-/// Keeps plaintext for an encrypted chat on the device. The server would reject it, but only after seeing it.
+/// Keeps plaintext for an encrypted chat on the device. The server would reject it, but only after seeing it. The encryption
+/// engine replaces the guard.
 @KithActor
 final class PlaintextGuard {
     private static let servicesWithoutContent: Set<Substring> = [
@@ -11,7 +12,7 @@ final class PlaintextGuard {
     ]
     private static let roster = APIMethod<JSONValue, JSONValue>("Encryption.Roster")
     private static let refusal = KithError(
-        .invalid, "this SDK cannot send to end-to-end encrypted chats", reason: "encryption_required")
+        .invalid, "the chat is end-to-end encrypted, and the option encryption is not set", reason: "encryption_required")
 
     private unowned let client: KithClient
 
@@ -32,16 +33,16 @@ final class PlaintextGuard {
 
     /// Throws if the cache shows that the request must not be sent.
     func checkCached(_ method: String, chatId: UInt64) throws {
-        if client.cache[chatId]?.info.encrypted == true && hasContent(method) { throw Self.refusal }
+        if client.cache[chatId].map(client.cache.isUnreadable) == true && hasContent(method) { throw Self.refusal }
     }
 
     /// Is like `checkCached`, but asks the server about a chat that this connection has not synced.
     func check(_ method: String, chatId: UInt64) async throws {
         try checkCached(method, chatId: chatId)
         let isKnown = confirmed?.contains(chatId) ?? (client.cache[chatId]?.dialog.info != nil)
-        guard chatId != 0, !isKnown, hasContent(method) else { return }
+        guard client.engine == nil, chatId != 0, !isKnown, hasContent(method) else { return }
         do {
-            try await client.connection.call(Self.roster, ["conversation_id": .unsigned(chatId)])
+            try await client.callOnce(Self.roster, ["conversation_id": .unsigned(chatId)])
         } catch let error as KithError where error.reason == "chat_not_encrypted" || error.isNoAccess {
             confirmed?.insert(chatId)  // Users can write to some chats without being members, such as comment threads.
             return

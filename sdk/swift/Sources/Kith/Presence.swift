@@ -22,7 +22,7 @@ final class Presence {
         guard recentActivity.updateValue(activity, forKey: chatId) != activity else { return }
         client.scope.launch { [self] in
             let request = API.TypeRequest(conversationId: chatId, activity: activity)
-            _ = try? await client.connection.call(API.Typing.type, request)
+            _ = try? await client.callOnce(API.Typing.type, request)
             try await delay(Self.typingInterval)
             if recentActivity[chatId] == activity { resetTyping(chatId: chatId) }
         }

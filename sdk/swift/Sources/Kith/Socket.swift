@@ -247,4 +247,5 @@ final class Socket {
 
 extension Data {
     var utf8String: String { String(decoding: self, as: UTF8.self) }
+    var hex: String { map { String(format: "%02x", $0) }.joined() }
 }

@@ -5,6 +5,15 @@ import Foundation
 ///
 /// A corrupt file is renamed to `NAME.corrupt`, and its readable entries, except for the cache, are copied to a new file.
 public final class SqliteStorage: Storage {
+    enum Mode {
+        /// Replaces a corrupt file with its readable entries.
+        case recovering
+        /// Fails with `store_corrupt`, and leaves a corrupt file as it is.
+        case strict
+        /// Is like `strict`, but neither creates nor changes the file.
+        case readOnly
+    }
+
     private struct State {
         var database: Database?
         var wasCorrupt = false
@@ -12,15 +21,21 @@ public final class SqliteStorage: Storage {
 
     private let path: String
     private let maxBytes: Int
+    private let mode: Mode
     private let state = Locked(State())
 
     private var corruptPath: String { path + ".corrupt" }
     private var recoveredPath: String { path + ".recovered" }
 
     /// - Parameter maxBytes: Limits the file's size. Writes beyond it fail as they do on a full disk.
-    public init(file: URL, maxBytes: Int = 1 << 30) {
+    public convenience init(file: URL, maxBytes: Int = 1 << 30) {
+        self.init(file: file, maxBytes: maxBytes, mode: .recovering)
+    }
+
+    init(file: URL, maxBytes: Int, mode: Mode) {
         path = file.path
         self.maxBytes = maxBytes
+        self.mode = mode
     }
 
     public func read(prefix: String) throws -> [String: Data] {
@@ -49,6 +64,7 @@ public final class SqliteStorage: Storage {
             do {
                 return try action(open(&state))
             } catch let error as SqliteError where error.isCorruption {
+                guard mode == .recovering else { throw KithError(.storage, "the store is corrupt", reason: "store_corrupt") }
                 state.database = nil
                 try recover()
                 state.wasCorrupt = true
@@ -63,7 +79,8 @@ public final class SqliteStorage: Storage {
         if !files.fileExists(atPath: path) && files.fileExists(atPath: recoveredPath) {
             try files.moveItem(atPath: recoveredPath, toPath: path)
         }
-        let database = try initialize(path)
+        let database = try mode == .readOnly ? Database(path: path) : initialize(path)
+        if mode == .readOnly { try database.execute("PRAGMA query_only = ON") }
         state.database = database
         return database
     }
@@ -99,10 +116,6 @@ public final class SqliteStorage: Storage {
     }
 }
 
-func removeIfPresent(_ path: String) throws {
-    if FileManager.default.fileExists(atPath: path) { try FileManager.default.removeItem(atPath: path) }
-}
-
 private struct SqliteError: LocalizedError {
     let code: Int32
     let message: String
@@ -136,10 +149,14 @@ private final class Database {
         }
     }
 
+    /// How long to wait for another connection, such as a push preview's.
+    private static let busyMillis: Int32 = 3000
+
     private var handle: OpaquePointer?
 
     init(path: String) throws {
         try check(sqlite3_open_v2(path, &handle, SQLITE_OPEN_READWRITE, nil))
+        sqlite3_busy_timeout(handle, Self.busyMillis)
     }
 
     deinit {

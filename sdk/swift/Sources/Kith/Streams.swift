@@ -190,7 +190,7 @@ final class Streams {
         isStale = false
         var answers: [API.OpenAnswerItem] = []
         do {
-            answers = try await client.connection.call(API.Assistants.openAnswers, API.OpenAnswersRequest(conversationId: chatId)).answers
+            answers = try await client.callOnce(API.Assistants.openAnswers, API.OpenAnswersRequest(conversationId: chatId)).answers
         } catch let error as KithError {
             if error.retryable {  // Otherwise, the user has lost access.
                 isStale = true
@@ -212,7 +212,7 @@ final class Streams {
         let request = API.AnswerTextRequest(conversationId: chatId, seq: id, offset: before.units.count)
         var piece = API.AnswerTextResponse()
         do {
-            piece = try await client.connection.call(API.Assistants.text, request)
+            piece = try await client.callOnce(API.Assistants.text, request)
         } catch let error as KithError {
             if error.retryable { throw error }
         }

@@ -42,7 +42,7 @@ final class Sync {
 
     /// Schedules a delivery receipt if the chat needs one.
     func checkDelivery(_ chatId: UInt64) {
-        if cache[chatId]?.unreportedDelivery != nil { deliveries.fire() }
+        if cache[chatId].flatMap(unreportedDelivery) != nil { deliveries.fire() }
     }
 
     func updatePeer(_ card: API.PersonItem) {
@@ -53,6 +53,7 @@ final class Sync {
     }
 
     func onConnected() {
+        client.engine?.setConnected(true)
         client.plaintextGuard.onConnected()
         client.threads.invalidate(chatId: nil)  // Signals are not recovered.
         client.setStatus(.syncing)
@@ -65,6 +66,7 @@ final class Sync {
     }
 
     func onDisconnected() {
+        client.engine?.setConnected(false)
         for job in jobs {
             job.cancel()
         }
@@ -79,8 +81,33 @@ final class Sync {
     }
 
     func onEvent(_ channel: String, _ event: API.Event) {
-        let chatId = chatId(of: channel)
-        if let chatId {
+        receive(event, chatId: chatId(of: channel), isSignal: false)
+    }
+
+    func onSignal(_ event: API.Event) {
+        receive(event, chatId: chatId(of: event.channel), isSignal: true)
+    }
+
+    /// Applies an event that has passed the encryption engine, or needs none.
+    func dispatch(_ event: API.Event, chatId: UInt64?, isSignal: Bool) {
+        if isSignal {
+            applySignal(event, chatId: chatId)
+        } else if let chatId, isOpenThread(chatId) {
+            client.threads[chatId]?.onEvent(event)
+        } else {
+            applyPublication(event, chatId: chatId)
+        }
+    }
+
+    private func receive(_ event: API.Event, chatId: UInt64?, isSignal: Bool) {
+        guard let engine = client.engine else { return dispatch(event, chatId: chatId, isSignal: isSignal) }
+        engine.onEvent(event, chatId: chatId, isSignal: isSignal)
+    }
+
+    private func applyPublication(_ event: API.Event, chatId: UInt64?) {
+        if let chatId, cache[chatId]?.isLocal == true {
+            _ = apply(event, to: chatId)
+        } else if let chatId {
             if received?.count == Self.maxReceived {
                 request()
             } else {
@@ -104,8 +131,7 @@ final class Sync {
         client.emit(KithEvent(chatId: chatId, event: event))
     }
 
-    func onSignal(_ event: API.Event) {
-        let chatId = chatId(of: event.channel)
+    private func applySignal(_ event: API.Event, chatId: UInt64?) {
         switch event.body {
         case .typed(let typed):
             client.timelines.setTyping(typed.activity != .idle, chatId: chatId, userId: event.by)
@@ -135,6 +161,7 @@ final class Sync {
                 try await fetchPeers()
                 backoff.reset()
             } catch let error as KithError {
+                if client.engine?.failure != nil { return }  // It has been reported.
                 if error.reason == "invalid_sync_token" {
                     cache.clear()
                 } else if !error.retryable {
@@ -156,7 +183,7 @@ final class Sync {
 
     private func sync() async throws {
         if let token = cache.position.droppedToken {
-            client.commands.adoptEpoch(of: try await client.connection.call(API.Dialogs.sync, API.SyncRequest(token: token, limit: 1)))
+            client.commands.adoptEpoch(of: try await client.callOnce(API.Dialogs.sync, API.SyncRequest(token: token, limit: 1)))
         }
         while cache.position.isPartial {  // An unfinished sync covers only the changes before its first page.
             _ = try await fetchPage()
@@ -182,7 +209,7 @@ final class Sync {
 
     private func fetchPage() async throws -> API.SyncResponse {
         let request = API.SyncRequest(token: cache.position.syncToken, events: Self.eventsPerChat, people: true)
-        let page = try await client.connection.call(API.Dialogs.sync, request)
+        let page = try await client.callOnce(API.Dialogs.sync, request)
         client.commands.adoptEpoch(of: page)
         if page.reset { client.threads.forgetMarkers() }
         cache.applySync(page)
@@ -198,7 +225,7 @@ final class Sync {
             let userIds = Array(remaining.prefix(Self.peoplePerRequest))
             remaining = remaining.dropFirst(userIds.count)
             do {
-                let reply = try await client.connection.call(API.People.get, API.GetPeopleRequest(userIds: userIds.map(\.value)))
+                let reply = try await client.callOnce(API.People.get, API.GetPeopleRequest(userIds: userIds.map(\.value)))
                 for card in reply.people {
                     updatePeer(card)
                 }
@@ -226,11 +253,15 @@ final class Sync {
         }
     }
 
+    private func unreportedDelivery(_ chat: CachedChat) -> UInt64? {
+        chat.isLocal || cache.isUnreadable(chat) ? nil : chat.unreportedDelivery
+    }
+
     /// Returns false if the chat is unavailable.
     private func reportDelivery(_ chat: CachedChat) async throws -> Bool {
-        guard let seq = chat.unreportedDelivery else { return true }
+        guard let seq = unreportedDelivery(chat) else { return true }
         do {
-            try await client.connection.call(API.Receipts.markDelivered, API.MarkDeliveredRequest(conversationId: chat.id, seq: seq))
+            try await client.callOnce(API.Receipts.markDelivered, API.MarkDeliveredRequest(conversationId: chat.id, seq: seq))
         } catch let error as KithError {
             if error.isUnreachable { return false }
             if error.retryable { throw error }

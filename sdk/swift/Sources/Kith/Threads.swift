@@ -61,7 +61,7 @@ final class Threads {
         while true {
             try await client.waitUntilOnline()
             do {
-                return try await client.connection.call(API.Threads.list, API.ListThreadsRequest(conversationId: chatId)).threads
+                return try await client.callOnce(API.Threads.list, API.ListThreadsRequest(conversationId: chatId)).threads
             } catch let error as KithError {
                 if !error.retryable { return [] }
                 try await backoff.pause()

@@ -41,7 +41,7 @@ public final class Timeline {
     }
 
     private var staleReactions: [UInt64] {
-        client.cache[chatId]?.info.encrypted == true ? [] : log?.reactions.staleSeqs ?? []
+        client.cache[chatId].map(client.cache.isUnreadable) == true ? [] : log?.reactions.staleSeqs ?? []
     }
 
     init(_ client: KithClient, chatId: UInt64) {
@@ -129,10 +129,15 @@ public final class Timeline {
         typing.set(Set(typingTimers.keys.map(\.value)))
     }
 
+    /// Waits until history can be loaded. The messages of an encrypted chat are on the device.
+    private func waitForSource() async throws {
+        if client.cache[chatId].map(client.cache.isDecrypted) != true { try await client.waitUntilOnline() }
+    }
+
     private func fill() async throws {
         let backoff = Backoff(client.options)
         while true {
-            try await client.waitUntilOnline()
+            try await waitForSource()
             guard isShort else { return }
             do {
                 _ = try await loadPage()
@@ -155,7 +160,7 @@ public final class Timeline {
     private func refreshReactions() async throws {
         let backoff = Backoff(client.options)
         while true {
-            try await client.waitUntilOnline()
+            try await waitForSource()
             let seqs = Array(staleReactions.prefix(reactionsPerRequest))
             guard let log, !seqs.isEmpty else { return }
             do {
@@ -173,7 +178,7 @@ public final class Timeline {
     private func fetchReactions(_ seqs: [UInt64]) async throws -> [API.MessageReactions] {
         let request = API.ListReactionsRequest(conversationId: chatId, seqs: seqs)
         do {
-            return try await client.connection.call(API.Reactions.list, request).messages
+            return try await client.callOnce(API.Reactions.list, request).messages
         } catch let error as KithError where error.isNoAccess {
             return []
         }
@@ -244,8 +249,8 @@ final class Timelines {
     private func updateSubscription(_ chatId: UInt64) {
         let channel = "c:\(chatId)"
         if let thread = client.threads[chatId] {
-            client.connection.watch(channel, recovery: thread) { frame in
-                if frame.header.push != nil, let event: API.Event = try frame.payload() { thread.onEvent(event) }
+            client.connection.watch(channel, recovery: thread) { [sync = client.sync] frame in
+                if frame.header.push != nil, let event: API.Event = try frame.payload() { sync.onEvent(channel, event) }
             }
         } else if client.cache[chatId] == nil {
             client.connection.unwatch(channel)

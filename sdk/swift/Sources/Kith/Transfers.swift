@@ -44,11 +44,7 @@ struct StoredUpload: Codable {
         guard (try? StoredUpload(file: file, mime: mime, original: original))?.identity == identity else {
             throw KithError(.storage, "the file was changed or deleted before its upload finished")
         }
-        return try accessStorage {
-            let handle = try FileHandle(forReadingFrom: file)
-            try handle.seek(toOffset: offset)
-            return try handle.read(upToCount: count) ?? Data()
-        }
+        return try accessStorage { try readFile(file, from: offset, upTo: count) }
     }
 }
 
@@ -56,6 +52,7 @@ struct StoredUpload: Codable {
 @KithActor
 final class Transfers {
     private static let chunkBytes = 1 << 20
+    private static let encryptedRef = "kith-encrypted-"
     private static let maxStalls = 6
     private static let probeDelay = Duration.seconds(1)
     private static let probeInterval = Duration.seconds(3)
@@ -102,22 +99,17 @@ final class Transfers {
     /// Makes one attempt to finish an upload, and returns its ref. `save` receives the state for the next attempt.
     func attemptUpload(_ upload: StoredUpload, save: (StoredUpload) -> Void, onProgress: (Double) -> Void) async throws -> String {
         var state = upload
-        var offset: UInt64? = 0
         let ref: String
         if let begun = upload.ref {
             ref = begun
-            offset = try await tus("HEAD", ref: ref)
         } else {
             ref = try await begin(upload)
             state.ref = ref
             save(state)
             client.store.flush()
         }
-        while let start = offset, start < upload.bytes {
-            onProgress(Double(start) / Double(upload.bytes))
-            offset = try await tus("PATCH", ref: ref, chunk: (start, upload.read(from: start, upTo: Self.chunkBytes)))
-        }
-        guard offset != nil else {
+        let url = client.http.url("v1/uploads").appending(component: ref)
+        guard try await sendChunks(of: upload, to: url, isNew: upload.ref == nil, onProgress: onProgress) else {
             state.ref = nil
             state.requestId = randomId()
             save(state)
@@ -125,6 +117,21 @@ final class Transfers {
         }
         onProgress(1)
         return ref
+    }
+
+    /// Uploads or downloads a file of the encryption engine.
+    func run(_ transfer: EngineOutput.Transfer, file: URL) async throws {
+        let url = client.http.url(String(transfer.path.trimmingPrefix("/")))
+        guard transfer.isUpload else {
+            try await fetch(url, into: file.path, maxBytes: transfer.maxBytes)
+            return try accessStorage { try append(Data(), to: file, isDurable: true) }
+        }
+        let upload = try StoredUpload(file: file, mime: "", original: true)
+        var progress = 0.0
+        let isComplete = try await retrying(progress: { progress }) {
+            try await sendChunks(of: upload, to: url, isNew: false) { progress = $0 }
+        }
+        guard isComplete else { throw KithError(.notFound, "the upload has expired") }
     }
 
     func download(ref: String, query: [String: String], to destination: URL) async throws {
@@ -139,17 +146,35 @@ final class Transfers {
         if !query.isEmpty { url.append(queryItems: query.sorted(by: <).map { URLQueryItem(name: $0.key, value: $0.value) }) }
         let address = Array(url.absoluteString.utf8)
         let partial = "\(path).\(String(crc32(0, address, uInt(address.count)), radix: 16)).part"
-        try await retrying(progress: { size(of: partial) }) {
-            try await client.tokens.withToken { try await receive(url, token: $0, into: partial) }
+        if let engine = client.engine, ref.hasPrefix(Self.encryptedRef) {
+            try await engine.download(ref: ref, into: partial)
+        } else {
+            try await fetch(url, into: partial, maxBytes: .max)
         }
         try accessStorage {
-            guard rename(partial, path) == 0 else { throw POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
+            guard rename(partial, path) == 0 else { throw POSIXError.current }
         }
     }
 
+    /// Sends the chunks that the server lacks. It returns false if the upload no longer exists.
+    private func sendChunks(of upload: StoredUpload, to url: URL, isNew: Bool, onProgress: (Double) -> Void) async throws -> Bool {
+        var offset = isNew ? 0 : try await tus("HEAD", url: url)
+        while let start = offset, start < upload.bytes {
+            onProgress(Double(start) / Double(upload.bytes))
+            offset = try await tus("PATCH", url: url, chunk: (start, upload.read(from: start, upTo: Self.chunkBytes)))
+        }
+        return offset != nil
+    }
+
     /// Appends the rest of a download to the file at `path`.
-    private func receive(_ url: URL, token: String, into path: String) async throws {
-        let received = size(of: path)
+    private func fetch(_ url: URL, into path: String, maxBytes: UInt64) async throws {
+        try await retrying(progress: { fileSize(path) }) {
+            try await client.tokens.withToken { try await receive(url, token: $0, into: path, maxBytes: maxBytes) }
+        }
+    }
+
+    private func receive(_ url: URL, token: String, into path: String, maxBytes: UInt64) async throws {
+        let received = fileSize(path)
         var request = URLRequest(url: url)
         if received > 0 {
             request.setValue("bytes=\(received)-", forHTTPHeaderField: "Range")
@@ -163,6 +188,9 @@ final class Transfers {
                 try file.withLock { file in
                     if !file.isPositioned { try file.handle.truncate(atOffset: response.statusCode == 206 ? received : 0) }
                     file.isPositioned = true
+                    guard try file.handle.offset() + UInt64(chunk.count) <= maxBytes else {
+                        throw KithError(.tooLarge, "the file is larger than \(maxBytes) bytes")
+                    }
                     try file.handle.write(contentsOf: chunk)
                 }
             }
@@ -170,10 +198,6 @@ final class Transfers {
         guard let failure else { return }
         if received == 0 || response.statusCode == 416 { try accessStorage { try removeIfPresent(path) } }
         throw response.statusCode == 416 ? KithError.offline("the download must start again") : failure
-    }
-
-    private func size(of path: String) -> UInt64 {
-        (try? FileManager.default.attributesOfItem(atPath: path))?[.size] as? UInt64 ?? 0
     }
 
     private func begin(_ upload: StoredUpload) async throws -> String {
@@ -184,8 +208,8 @@ final class Transfers {
     }
 
     /// Sends a tus request, and returns the server's offset, or nil if the upload no longer exists.
-    private func tus(_ method: String, ref: String, chunk: (offset: UInt64, data: Data)? = nil) async throws -> UInt64? {
-        var request = URLRequest(url: client.http.url("v1/uploads").appending(component: ref))
+    private func tus(_ method: String, url: URL, chunk: (offset: UInt64, data: Data)? = nil) async throws -> UInt64? {
+        var request = URLRequest(url: url)
         request.httpMethod = method
         request.setValue("1.0.0", forHTTPHeaderField: "Tus-Resumable")
         if let chunk {
@@ -213,7 +237,7 @@ final class Transfers {
             try await delay(Self.probeDelay)
             while true {
                 try await probing.withLock {
-                    _ = try? await client.connection.call(API.Messages.limits, API.MessageLimitsRequest())  // Only silence matters.
+                    _ = try? await client.callOnce(API.Messages.limits, API.MessageLimitsRequest())  // Only silence matters.
                     try await delay(Self.probeInterval)
                 }
             }

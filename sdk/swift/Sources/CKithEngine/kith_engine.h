@@ -1,0 +1,1 @@
+../../../engine/kith_engine.h
