@@ -65,7 +65,7 @@ sdk-typescript: ## pack the TypeScript SDK as bin/kith-sdk.tgz
 check: lint check-generated ## run the linters and check the generated code
 
 lint: ## run golangci-lint
-	@$(SCRIPTS)/lint . internal/tools sdk/go test/clients
+	@$(SCRIPTS)/lint . internal/tools sdk/go sdk/engine test/clients
 
 lint-new: ## run ShellCheck, ruff and ktlint on new files
 	@$(SCRIPTS)/lint-new shell python kotlin
