@@ -60,6 +60,9 @@ var engineMethods = map[string]handler{
 
 	"Engine.Upload":   handle(upload),
 	"Engine.ReadFile": handle(readFile),
+
+	"Engine.BackUp":  handle(backUp),
+	"Engine.Restore": handle(restore),
 }
 
 func search(e *Engine, req *pb.LocalSearchRequest) (proto.Message, error) {
