@@ -480,7 +480,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
         ctx.epoch.value = page.epoch ?? '';
         if (page.reset) reset();
         replacePeople(page.people);
-        for (const d of page.dialogs ?? []) if (hasValidId(d.dialog)) applySynced({ ...d, reset: d.reset || wasReset });
+        for (const d of page.dialogs ?? []) applySynced({ ...d, reset: d.reset || wasReset });
         paging.value = Boolean(page.more);
         token.value = page.token ?? '';
       });
@@ -526,6 +526,7 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
   }
 
   function applySynced({ dialog: item, left, reset, more, through = 0, events = [], hidden = [] }: SyncedDialog) {
+    if (!hasValidId(item)) return;
     const id = item!.conversation_id!;
     if (left) return dropConversation(id);
     for (const { method, request } of outbox.items.value) {
@@ -726,7 +727,6 @@ export function createSync(ctx: Context, connection: Connection, store: Store, p
     watchConversation,
     invalidate,
     listener,
-    applySynced,
     applyDecrypted,
     reloadLog,
     showLocalDialog,

@@ -11,6 +11,7 @@ import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { build } from 'vite';
 import { startMarketplace } from '../../ui/test/marketplace.mjs';
+import { encryptDirects, encryptionSettings } from '../../../web/test/encryption-fixture.mjs';
 import { launch, until } from '../../../web/test/fixture.mjs';
 import { NetworkProxy } from '../../../web/test/proxy.mjs';
 import { Server } from '../../../web/test/server.mjs';
@@ -147,6 +148,26 @@ test("the README's client shows chats and history, and sends after an offline cr
   network.restore();
   await startClient().prints(/ann: two \[sent]/);
   assert.deepEqual(await history('bob', chat, 3), ['number 70', 'one', 'two']);
+});
+
+test("the README's two lines encrypt its client", limits, async (t) => {
+  const encrypted = await Server.start(...encryptionSettings, encryptDirects);
+  t.after(() => encrypted.stop());
+  const [importLine, option, end] = readmeCode('encrypted.diff').split('\n');
+  assert.equal(end, '');
+  function startClient(user, peer) {
+    const code = `${importLine}\n${readmeCode('client.mts')}`
+      .replace('  storage:', `${option}\n$&`)
+      .replace('8000', encrypted.port)
+      .replace("'chat-data'", `'${user}-data'`)
+      .replace("'bob'", `'${peer}'`);
+    return start(t, ['--input-type=module', '--eval', code], { KITH_TOKEN: encrypted.token(user, 'cli') });
+  }
+  startClient('kim', 'lee').type('for your eyes');
+  await startClient('lee', 'kim').prints(/kim: for your eyes \[sent]/);
+  const listed = await encrypted.call(encrypted.token('lee', 'laptop'), 'Dialogs.List', {});
+  assert.ok(listed.dialogs.find(({ peer }) => peer === 'kim').state.last.body.content.encrypted);
+  assert.match(await readFile(join(cwd, 'node_modules/@kith/sdk/THIRD_PARTY_LICENSES.txt'), 'utf8'), /mautrix/);
 });
 
 test('the example app signs up, resumes an upload after a crash, and signs out', limits, async (t) => {

@@ -48,7 +48,7 @@ async function openDevice(fixture, user, engine, device = 'app') {
 }
 
 for (const [engine, other] of [
-  ['browser', process.env.ONE ?? 'native'],
+  ['browser', 'native'],
   ['native', 'browser'],
 ]) {
   function engineTest(name, body) {

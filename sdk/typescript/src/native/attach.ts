@@ -6,7 +6,7 @@ import type { Method } from '../methods.ts';
 import { httpMethods } from '../tables.gen.ts';
 import type { Event } from '../types.ts';
 import { createUploads, download, type Ask } from './attachments.ts';
-import { applyChatUpdate, applyDeviceStatus, type State } from './chats.ts';
+import { applyChatUpdate, applyDeviceStatus, markLeft, type State } from './chats.ts';
 import type { ChatEvent, Output } from './exchange.ts';
 import { Host, toError } from './host.ts';
 import { storeName, type Runtime } from './runtime.ts';
@@ -34,12 +34,15 @@ export async function attach(kith: KithClient, runtime: Runtime, state: State): 
 
   async function route(method: Method, request: object, send = () => kith.callServer(method, request as never)) {
     const response = await ask(method, withEpoch(method, withoutLocalTargets(request), kith.epoch));
+    if (method === 'Dialogs.Sync') markLeft(state, response ?? {});
     // The events that arrive before a reply must be applied before it.
     return response ?? send().finally(async () => (await opened).idle());
   }
 
-  function applyEvent({ conversation_id: chat, event, signal }: ChatEvent) {
+  function applyEvent({ conversation_id: chat = 0, event, signal }: ChatEvent) {
     if (signal) onSignal(chat ? ({ ...event, channel: `c:${chat}` } as Event) : event);
+    else if (chat < 0)
+      sync.applyDecrypted(chat, event); // Its dialog follows in a `chat` output.
     else onEvent(chat ? `c:${chat}` : '', event);
   }
 

@@ -5,6 +5,7 @@ import type { Core } from '../core.ts';
 import type { ChatState, DeviceState, SendBlock } from '../encryption/engine/api.ts';
 import { KithError } from '../errors.ts';
 import { laneOf } from '../outbox-item.ts';
+import type { SyncResponse } from '../types.ts';
 import type { ChatStatus, ChatUpdate, DeviceStatus } from './exchange.ts';
 
 export type State = ReturnType<typeof createState>;
@@ -38,16 +39,13 @@ export function applyChatUpdate(core: Core, state: State, update: ChatUpdate) {
     state.chats.value = chats;
     return remove(core, id);
   }
-  const former = id > 0 ? local?.dialog : undefined;
-  const chat: ChatState = { id, peer, members, newMembers, block: blockOf(status), last, draft, former };
+  const dialog = local?.left ? undefined : local?.dialog;
+  const chat: ChatState = { id, peer, members, newMembers, block: blockOf(status), last, draft };
+  chat[id < 0 ? 'dialog' : 'former'] = dialog;
   state.chats.value = chats.set(id, chat);
   encrypted.add(id);
-  if (id > 0) sync.showLocalDialog(id, chat);
-  else {
-    store.localDialogs.set(id, chat);
-    if (local) sync.applySynced(local);
-    else store.updateDialog(id, (dialog) => store.withLocal(dialog, chat));
-  }
+  sync.showLocalDialog(id, chat);
+  if (local && id > 0) store.dropConversation(id);
   if (reload) sync.reloadLog(id);
   if (JSON.stringify(before?.block) !== JSON.stringify(chat.block)) outbox.resumeBlocked();
 }
@@ -66,4 +64,9 @@ function remove({ encrypted, outbox, store, sync }: Core, id: number) {
   }));
   store.clearLog(id);
   sync.reloadLog(id);
+}
+
+/** markLeft marks the chats of a sync response that the engine keeps after the user has left them. */
+export function markLeft({ chats }: State, { dialogs = [] }: SyncResponse) {
+  for (const synced of dialogs) synced.left ||= Boolean(chats.peek().get(synced.dialog!.conversation_id!)?.former);
 }

@@ -12,6 +12,8 @@ import type { FileDirectory } from './runtime.ts';
 
 /** Bytes per request. React Native's fetch cannot stream a response. */
 const chunkSize = 1 << 20;
+/** How long one request of a download may take, in ms, because connections can drop silently. */
+const rangeTimeout = 120_000;
 /** How often a transfer may fail without progress before the engine is told. */
 const maxFailures = 3;
 
@@ -55,23 +57,41 @@ async function upload(kith: KithClient, { name, path }: Transfer, files: FileDir
 }
 
 async function download(kith: KithClient, transfer: Transfer, files: FileDirectory, attempt: Attempt) {
-  const { name, path, max_bytes: limit } = transfer;
+  const { name, max_bytes: limit } = transfer;
   for (let offset = await files.size(name); ;) {
-    const response = await requestRange(kith, path, offset, attempt.signal);
-    if (!response) return;
-    // A proxy may ignore the range, and send the whole file.
-    const isPart = response.status === 206;
-    const { headers } = response;
-    const total = Number(isPart ? headers.get('Content-Range')?.split('/')[1] : headers.get('Content-Length'));
-    requireFits(Math.max(total || 0, Number(headers.get('Content-Length'))), limit);
-    const body = await response.arrayBuffer().catch((cause) => Promise.reject(noResponse(cause)));
-    const bytes = new Uint8Array(body).subarray(isPart ? 0 : offset);
+    const { bytes, total } = await withDeadline(attempt.signal, (signal) => fetchRange(kith, transfer, offset, signal));
     offset += bytes.length;
     requireFits(offset, limit);
     await files.append(name, toBase64(bytes));
-    if (!isPart || offset >= total) return;
+    if (offset >= total) return;
     if (!bytes.length) throw noResponse();
     attempt.onProgress(offset, true);
+  }
+}
+
+/** fetchRange returns the bytes of a file that follow `offset`, and its size. */
+async function fetchRange(kith: KithClient, { path, max_bytes: limit }: Transfer, offset: number, signal: AbortSignal) {
+  const response = await requestRange(kith, path, offset, signal);
+  if (!response) return { bytes: new Uint8Array(), total: offset };
+  const { headers, status } = response;
+  requireFits(Number(headers.get('Content-Length')), limit);
+  const bytes = new Uint8Array(await response.arrayBuffer().catch((cause) => Promise.reject(noResponse(cause))));
+  if (status !== 206) return { bytes: bytes.subarray(offset), total: bytes.length }; // A proxy may ignore the range.
+  return { bytes, total: Number(headers.get('Content-Range')?.split('/')[1]) };
+}
+
+async function withDeadline<T>(canceled: AbortSignal, run: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const deadline = new AbortController();
+  const abort = () => deadline.abort();
+  canceled.addEventListener('abort', abort);
+  if (canceled.aborted) abort();
+  const timer = setTimeout(abort, rangeTimeout);
+  try {
+    return await run(deadline.signal);
+  } finally {
+    clearTimeout(timer);
+    canceled.removeEventListener('abort', abort);
+    abort(); // Releases a body that was not read.
   }
 }
 
