@@ -110,12 +110,11 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	method := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, "/v1"), "/")
-	isEncryptedFile := strings.HasPrefix(method, "encrypted-files/")
 	p.inspect(method, fmt.Append(nil, r.URL, r.Header))
 	if r.ContentLength != 0 {
 		r.Body = &inspectedBody{ReadCloser: r.Body, proxy: p, method: method}
 	}
-	if strings.HasPrefix(method, "uploads") || isEncryptedFile && r.Method != http.MethodGet {
+	if strings.HasPrefix(method, "uploads") || strings.HasPrefix(method, "encrypted-uploads/") {
 		method = "upload"
 		if r.ContentLength != 0 && p.count(r.URL.Path, 1) == 1 {
 			p.count("upload_urls", 1)
@@ -123,7 +122,7 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 {
 			r.Body = uploadBody{r.Body, p}
 		}
-	} else if strings.HasPrefix(method, "files/") || isEncryptedFile {
+	} else if strings.HasPrefix(method, "files/") || strings.HasPrefix(method, "encrypted-files/") {
 		method = "download"
 	}
 	p.trace.add("> %s (HTTP %s)", method, r.Method)
