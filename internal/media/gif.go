@@ -2,7 +2,6 @@ package media
 
 import (
 	"errors"
-	"image/gif"
 )
 
 // GIF block introducers and extension labels.
@@ -21,7 +20,6 @@ func (p *parsedImage) parseGIF(c *cursor) error {
 	if err := p.setSize(int64(little.Uint16(head[6:])), int64(little.Uint16(head[8:]))); err != nil {
 		return err
 	}
-	p.decode = gif.Decode
 	p.decoderBytes = 2 * p.pixels() // An interlaced frame is copied once.
 	skipPalette(c, head[10])
 	p.clean.keep(0, c.at)

@@ -72,6 +72,7 @@ func shown(t *testing.T, file []byte) *image.RGBA {
 	in := &source{ctx: t.Context(), r: bytes.NewReader(file), size: int64(len(file))}
 	p, err := parseImage(in)
 	must(t, err)
+	p.chooseDecoder()
 	first, err := p.firstFrame(in)
 	must(t, err)
 	return p.medium(first, always)
@@ -333,6 +334,7 @@ func TestImage_AllocatesWithinReservation(t *testing.T) {
 		in := &source{ctx: t.Context(), r: bytes.NewReader(file), size: int64(len(file))}
 		p, err := parseImage(in)
 		must(t, err)
+		p.chooseDecoder()
 		if used := allocated(func() { _, err = p.firstFrame(in) }); used > p.decoderBytes+1<<20 {
 			t.Errorf("%s: the decoder has allocated %d KiB, want about %d", name, used>>10, p.decoderBytes>>10)
 		}

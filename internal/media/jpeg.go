@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"image/jpeg"
 	"maps"
 	"slices"
 )
@@ -78,9 +77,8 @@ func (p *parsedImage) parseJPEG(c *cursor) error {
 	for _, n := range slices.Sorted(maps.Keys(w.profileParts)) {
 		p.colour.profile.keep(w.profileParts[n].from, w.profileParts[n].to)
 	}
-	p.decode = jpeg.Decode
 	p.clean = w.file()
-	w.useReducedDecoder()
+	p.isPhoto = w.isPlain && w.ycc
 	return nil
 }
 

@@ -24,12 +24,12 @@ var scanGuard = "\x00" + strings.Repeat("\xff\x00", 32) + "\xff\xd9"
 
 // useReducedDecoder makes a camera's photo decode at the smallest size that still fills the medium thumbnail, which is
 // several times cheaper. Other files keep package image/jpeg, which reads as it goes and can therefore be preempted.
-func (p *jpegParser) useReducedDecoder() {
+func (p *parsedImage) useReducedDecoder() {
 	factor := 1
 	for factor < maxReduction && max(p.size.X, p.size.Y) >= 2*factor*MediumSide {
 		factor *= 2
 	}
-	if factor == 1 || !p.isPlain || !p.ycc || p.clean.size > maxReducedBytes {
+	if factor == 1 || !p.isPhoto || p.clean.size > maxReducedBytes {
 		return
 	}
 	p.reduced = p.size.Add(image.Pt(factor-1, factor-1)).Div(factor)

@@ -30,6 +30,7 @@ func TestReducedDecoder_MatchesAFullDecode(t *testing.T) {
 		in := &source{ctx: t.Context(), r: bytes.NewReader(file), size: int64(len(file))}
 		p, err := parseImage(in)
 		must(t, err)
+		p.chooseDecoder()
 		if p.reduced != want {
 			t.Fatalf("%v is decoded at %v, want %v", size, p.reduced, want)
 		}

@@ -5,6 +5,10 @@ import (
 	"slices"
 )
 
+// An Ogg page consists of a header, a table of up to 255 segment lengths, and the segments. A length
+// of oggFull means that the packet continues in the next segment.
+const oggHeadBytes, oggFull = 27, 255
+
 const (
 	// Offsets in the header of an Ogg page, and its flags. See RFC 3533, section 6.
 	oggFlagsAt, oggSerialAt, oggChecksumAt, oggSegmentsAt = 5, 14, 22, 26
@@ -114,4 +118,16 @@ func (s *oggStream) cleanSegment(segment []byte) {
 	default:
 		s.inAudio = true
 	}
+}
+
+// oggChecksum computes the CRC-32 of an Ogg page. Ogg uses the MSB-first variant, which hash/crc32 does
+// not support.
+func oggChecksum(page []byte) (sum uint32) {
+	for _, b := range page {
+		sum ^= uint32(b) << 24
+		for range 8 {
+			sum = sum<<1 ^ sum>>31*0x04c11db7
+		}
+	}
+	return sum
 }

@@ -13,9 +13,6 @@ const (
 	// maxPackets limits the packets read from a recording. It allows 10 minutes at the shortest packet
 	// duration, 2.5 ms.
 	maxPackets = 240_000
-	// An Ogg page consists of a header, a table of up to 255 segment lengths, and the segments. A length
-	// of oggFull means that the packet continues in the next segment.
-	oggHeadBytes, oggFull = 27, 255
 )
 
 // opusHead returns the header of a mono or stereo stream with no pre-skip or gain. See RFC 7845, section 5.1.
@@ -119,16 +116,4 @@ func (w *oggWriter) flush(flags byte) {
 	w.lengths = w.lengths[:0]
 	w.body = w.body[:0]
 	w.pages = w.pages + 1
-}
-
-// oggChecksum computes the CRC-32 of an Ogg page. Ogg uses the MSB-first variant, which hash/crc32 does
-// not support.
-func oggChecksum(page []byte) (sum uint32) {
-	for _, b := range page {
-		sum ^= uint32(b) << 24
-		for range 8 {
-			sum = sum<<1 ^ sum>>31*0x04c11db7
-		}
-	}
-	return sum
 }

@@ -5,7 +5,6 @@ import (
 	"compress/zlib"
 	"errors"
 	"hash/crc32"
-	"image/png"
 	"io"
 	"slices"
 )
@@ -70,7 +69,6 @@ func (p *parsedImage) parsePNG(c *cursor) error {
 			return err
 		}
 	}
-	p.decode = png.Decode
 	p.clean.keep(0, pngHeadBytes)
 	if p.orientation > 1 {
 		p.clean.add(pngChunk("eXIf", minimalExif(p.orientation)))

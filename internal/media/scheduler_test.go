@@ -160,7 +160,7 @@ func TestScheduler_ChecksMultiPassDecoderWithinBuffer(t *testing.T) {
 			}
 		}}
 		p.still.keep(0, 60*maxScans)
-		in := &source{ctx: t.Context(), r: bytes.NewReader(make([]byte, 4096)), size: 4096, lease: turn}
+		in := &source{ctx: t.Context(), r: bytes.NewReader(make([]byte, 4096)), size: 4096, yield: turn.yield}
 		began := time.Now()
 		if _, err := p.firstFrame(in); !errors.Is(in.classifyError(err), ErrTooManyPixels) || time.Since(began) > maxWork+time.Second {
 			t.Errorf("it ends with %v after %v", err, time.Since(began))

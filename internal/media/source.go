@@ -29,7 +29,7 @@ type source struct {
 	ctx   context.Context
 	r     io.ReaderAt
 	size  int64
-	lease *lease // if set, each read can yield the core
+	yield func(context.Context) error // if set, each read can give up the core
 	err   error
 }
 
@@ -37,8 +37,8 @@ type source struct {
 // returns false, s.err is set.
 func (s *source) checkpoint() bool {
 	s.err = cmp.Or(s.err, s.ctx.Err())
-	if s.err == nil && s.lease != nil {
-		s.err = s.lease.yield(s.ctx)
+	if s.err == nil && s.yield != nil {
+		s.err = s.yield(s.ctx)
 	}
 	return s.err == nil
 }

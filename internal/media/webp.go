@@ -3,9 +3,6 @@ package media
 import (
 	"errors"
 	"image"
-	"io"
-
-	"golang.org/x/image/webp"
 )
 
 // Flags in the VP8X chunk.
@@ -172,7 +169,6 @@ func (w *webpParser) addFrame(f webpFrame, x, y, width, height int64) error {
 	still := webpFile(body)
 	w.still = &still
 	w.origin = image.Pt(int(x), int(y))
-	w.decode = decodeWebP
 	if !f.lossless {
 		// The decoder also holds the whole chunk.
 		w.decoderBytes = 2*(width+16)*(height+16) + f.chunks.size
@@ -181,33 +177,6 @@ func (w *webpParser) addFrame(f webpFrame, x, y, width, height int64) error {
 		w.decoderBytes += 7*width*height + losslessTreeBytes
 	}
 	return nil
-}
-
-// decodeWebP decodes a WebP image and converts lossy data to full-range YCbCr. WebP uses the limited range
-// 16 to 235, but package image assumes the full range, which would wash out thumbnails.
-func decodeWebP(r io.Reader) (image.Image, error) {
-	m, err := webp.Decode(r)
-	planes, _ := m.(*image.YCbCr)
-	if transparent, ok := m.(*image.NYCbCrA); ok {
-		planes = &transparent.YCbCr
-	}
-	if err == nil && planes != nil {
-		stretch(planes.Y, 16, 219)
-		stretch(planes.Cb, 16, 224)
-		stretch(planes.Cr, 16, 224)
-	}
-	return m, err
-}
-
-// stretch maps the values in plane from [low, low+span] to [0, 255].
-func stretch(plane []byte, low, span int) {
-	var table [256]byte
-	for v := range table {
-		table[v] = byte(min(max(((v-low)*255+span/2)/span, 0), 255))
-	}
-	for i, v := range plane {
-		plane[i] = table[v]
-	}
 }
 
 func keepChunk(to *splicedFile, k riffChunk) {

@@ -4,7 +4,9 @@ go 1.27.0
 
 require (
 	filippo.io/age v1.4.0
+	github.com/abema/go-mp4 v1.8.0
 	github.com/centrifugal/protocol v0.23.1
+	github.com/gabriel-vasile/mimetype v1.4.17
 	github.com/golang-jwt/jwt/v5 v5.5.0
 	github.com/gorilla/websocket v1.5.3
 	github.com/standard-webhooks/standard-webhooks/libraries v1.4.2
@@ -18,6 +20,7 @@ require (
 require (
 	filippo.io/edwards25519 v1.2.0 // indirect
 	filippo.io/hpke v0.4.0 // indirect
+	github.com/google/uuid v1.6.0 // indirect
 	github.com/tidwall/gjson v1.20.0 // indirect
 	github.com/tidwall/match v1.1.1 // indirect
 	github.com/tidwall/pretty v1.3.0 // indirect

@@ -28,14 +28,14 @@ var chatMethods = map[string]handler{
 	"Reactions.Actors": reads(func(c *device.Chat, req *api.ReactionActorsRequest) (proto.Message, error) {
 		return c.ReactionActors(req.Seq, req.Emoji), nil
 	}),
-	"Messages.Send": writes(func(d *device.Device, req *api.SendRequest) (proto.Message, error) {
+	"Messages.Send": sends(func(d *device.Device, req *api.SendRequest) (proto.Message, error) {
 		return d.Send(req)
 	}),
-	"Messages.Edit": writes(func(d *device.Device, req *api.EditRequest) (proto.Message, error) {
+	"Messages.Edit": sends(func(d *device.Device, req *api.EditRequest) (proto.Message, error) {
 		seq, err := d.Edit(req)
 		return &api.EditResponse{Seq: seq}, err
 	}),
-	"Reactions.React": writes(func(d *device.Device, req *api.ReactRequest) (proto.Message, error) {
+	"Reactions.React": sends(func(d *device.Device, req *api.ReactRequest) (proto.Message, error) {
 		seq, err := d.React(req)
 		return &api.ReactResponse{Seq: seq}, err
 	}),

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"errors"
 	"io"
 
 	"google.golang.org/protobuf/proto"
@@ -9,7 +10,10 @@ import (
 	"kith.example/sdk/go/api"
 	pb "kith.example/sdk/go/e2ee/enginepb"
 	"kith.example/sdk/go/e2ee/internal/device"
+	"kith.example/sdk/go/e2ee/internal/media"
 )
+
+const documentType = "application/octet-stream"
 
 var errMetadata = &device.Error{
 	Code:    "invalid",
@@ -31,25 +35,36 @@ func upload(e *Engine, req *pb.UploadRequest) (proto.Message, error) {
 	if req.Bytes > device.MaxFileBytes {
 		return nil, device.ErrFileTooLarge
 	}
-	var media *api.Media
+	var uploaded *api.Media
 	err := e.tasks.holding("upload "+req.RequestId, func() error {
 		return e.change(func(d *device.Device) (err error) {
-			media, err = d.Upload(req.RequestId, func() (*io.SectionReader, string, error) { return e.openSource(req) })
+			uploaded, err = d.Upload(req.RequestId, func() (io.Reader, int64, string, error) { return e.openSource(req) })
 			return err
 		})
 	})
-	return &pb.UploadResponse{Ref: media.GetRef(), Mime: media.GetMime(), Bytes: media.GetBytes()}, err
+	return &pb.UploadResponse{Ref: uploaded.GetRef(), Mime: uploaded.GetMime(), Bytes: uploaded.GetBytes()}, err
 }
 
-// openSource returns the content to encrypt, and its MIME type.
-func (e *Engine) openSource(req *pb.UploadRequest) (*io.SectionReader, string, error) {
+// openSource implements device.Source. A document keeps the metadata that cannot be removed.
+func (e *Engine) openSource(req *pb.UploadRequest) (content io.Reader, size int64, mime string, err error) {
 	source := device.NewReader(int64(req.Bytes), func(offset int64, size int) ([]byte, error) {
 		return host{e}.readSource(req.Source, offset, size)
 	})
-	if req.Media && !req.Original {
-		return nil, "", errMetadata
+	if req.Original {
+		return source, source.Size(), req.Mime, nil
 	}
-	return source, cmp.Or(req.Mime, "application/octet-stream"), nil
+	stripped, err := media.Strip(source, source.Size())
+	switch {
+	case err != nil && !errors.Is(err, media.ErrUncleanable):
+		return nil, 0, "", err
+	case err == nil && stripped.IsPlayable:
+		return stripped, stripped.Size, stripped.Mime, nil
+	case req.Media:
+		return nil, 0, "", errMetadata
+	case err == nil:
+		return stripped, stripped.Size, cmp.Or(req.Mime, documentType), nil
+	}
+	return source, source.Size(), cmp.Or(req.Mime, documentType), nil
 }
 
 func readFile(e *Engine, req *pb.ReadFileRequest) (proto.Message, error) {

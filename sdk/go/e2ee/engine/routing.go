@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,6 +57,22 @@ func writes[T any, Req message[T]](answer func(*device.Device, Req) (proto.Messa
 // acts is like writes, for a method with an empty response.
 func acts[T any, Req message[T]](act func(*device.Device, Req) error) handler {
 	return writes(func(d *device.Device, req Req) (proto.Message, error) { return nil, act(d, req) })
+}
+
+// sends is like writes, but runs one request of a chat at a time, even while the device yields.
+func sends[T any, Req interface {
+	message[T]
+	GetConversationId() uint64
+}](answer func(*device.Device, Req) (proto.Message, error)) handler {
+	return handle(func(e *Engine, req Req) (resp proto.Message, err error) {
+		err = e.tasks.holding(fmt.Sprint("send ", req.GetConversationId()), func() error {
+			return e.change(func(d *device.Device) (err error) {
+				resp, err = answer(d, req)
+				return err
+			})
+		})
+		return resp, err
+	})
 }
 
 // reads returns a handler for a query about one chat.

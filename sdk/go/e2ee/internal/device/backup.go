@@ -17,7 +17,7 @@ const (
 	// maxSmallParts limits the parts of a kind that are less than half full. Beyond it, the smallest are merged.
 	maxSmallParts = 32
 	// maxQuotaShare is the share of the user's storage quota up to which a backup adds files.
-	maxQuotaShare = 0.8
+	maxQuotaShare = 0.9
 	// maxConflicts limits how often a backup starts again because another device has changed it.
 	maxConflicts = 3
 )

@@ -56,7 +56,9 @@ type portableRow struct {
 }
 
 // isPortable reports whether a row belongs in a backup.
-func (r *row) isPortable() bool { return r.ID != "" && r.Payload != "" && !r.Hidden && r.TimerSeconds == 0 }
+func (r *row) isPortable() bool {
+	return r.ID != "" && r.Payload != "" && !r.Hidden && r.TimerSeconds == 0
+}
 
 func (r *row) portable() *portableRow {
 	p := &portableRow{cmp.Or(r.LostSeq, float64(r.Seq)), r.At, r.By, r.Commitment, r.Payload, r.Key, nil, r.Edit, r.Reactions}

@@ -33,8 +33,8 @@ type upload struct {
 	IsDone  bool
 }
 
-// A Source returns a file's content without metadata, and its MIME type. It must not use the Device.
-type Source func() (content *io.SectionReader, mime string, err error)
+// A Source returns a file's content without metadata, with its size and MIME type. It must not use the Device.
+type Source func() (content io.Reader, size int64, mime string, err error)
 
 // Upload encrypts and uploads a file, keeps it on the device, and returns the Media for a message. A call with the same
 // ID continues the work. Calls for one ID must not overlap.
@@ -63,11 +63,11 @@ func (d *Device) Upload(id string, open Source) (*api.Media, error) {
 
 // encrypt pads a file, and writes its ciphertext to the host's file.
 func (u *upload) encrypt(host Host, open Source) error {
-	content, mime, err := open()
+	whole, size, mime, err := open()
 	if err != nil {
 		return err
 	}
-	size := content.Size()
+	content := &io.LimitedReader{R: whole, N: size}
 	if size > MaxFileBytes {
 		return ErrFileTooLarge
 	}
@@ -85,7 +85,7 @@ func (u *upload) encrypt(host Host, open Source) error {
 	if err != nil {
 		return err
 	}
-	if read, _ := content.Seek(0, io.SeekCurrent); read != size { // This kind of seek cannot fail.
+	if content.N > 0 {
 		return newError("invalid", "file_changed", "the file changed before it was encrypted")
 	}
 	u.Size = written
