@@ -90,9 +90,8 @@ final class Cache {
             }
             let chat = byId[id] ?? CachedChat(synced, me: client.userId)
             byId[id] = chat
-            chat.isLocal = false
+            chat.isLocal = updates[id]?.local != nil
             chat.applySync(synced)
-            if let update = updates[id] { chat.applyDecrypted(update) }
             if isIncremental { chat.lastSynced = chat.state.last?.seq ?? 0 }
             if chat.peer?.userId.exact != chat.dialog.peer.exact { chat.peer = nil }
             chat.peer = people[chat.dialog.peer.exact] ?? chat.peer

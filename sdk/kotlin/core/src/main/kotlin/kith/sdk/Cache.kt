@@ -66,9 +66,8 @@ internal class Cache(
                 continue
             }
             val chat = byId.getOrPut(id) { CachedChat(synced, me) }
-            chat.isLocal = false
+            chat.isLocal = updates[id]?.hasLocal() == true
             chat.applySync(synced)
-            updates[id]?.let(chat::applyDecrypted)
             if (incremental) chat.lastSynced = chat.dialog.state.last.seq
             chat.peer = people[chat.dialog.peer] ?: chat.peer?.takeIf { it.userId == chat.dialog.peer }
             changed(chat)
