@@ -72,7 +72,7 @@ var imports = map[string]string{
 	"actors/adselect": "",
 	"actors/money":    "",
 	// The encrypting client uses only the public API.
-	e2eeClient: kernel + "gateway/client gateway/wire",
+	e2eeClient: kernel + "gateway/client gateway/wire " + e2eeClient,
 	// The host reaches the disk, and gateways reach the host, only through interfaces.
 	"actors/host": kernel + "actors/tenancy",
 	"gateway":     kernel + "gateway actors/invoke actors/tenancy actors/phonenumber storage/keyfile storage/keyring",

@@ -46,10 +46,10 @@ func TestDemo_UsersAnswerInEncryptedChats(t *testing.T) {
 	}
 }
 
-func wantAnswer(t *testing.T, d *e2ee.Device, chat e2ee.Chat) {
+func wantAnswer(t *testing.T, d *e2ee.Device, chat *e2ee.Chat) {
 	t.Helper()
 	want := len(chat.Messages()) + 2
-	_, err := chat.Send(e2ee.Draft{Content: pb.TextContent("Hello!")})
+	_, err := chat.Send(pb.TextContent("Hello!"))
 	must(t, err)
 	servertest.Eventually(t, "lev answers", func() bool {
 		must(t, d.Sync(t.Context()))

@@ -11,6 +11,7 @@ import (
 	"kith.example/actors/pb"
 	"kith.example/gateway/client"
 	"kith.example/internal/demo/e2ee"
+	"kith.example/internal/demo/e2ee/device"
 )
 
 const (
@@ -81,26 +82,19 @@ func (t *Town) syncDevice(ctx context.Context, p *resident) error {
 		return nil
 	}
 	err := p.device.Sync(ctx)
-	for _, s := range p.device.SecretChats() {
-		t.noticeEncrypted(p, s)
-	}
-	for _, c := range p.device.Conversations() {
-		if refused := (*client.Error)(nil); errors.As(c.Blocked(), &refused) && !refused.Temporary {
-			c.DiscardUnsent()
-		}
+	for _, c := range p.device.Chats() {
 		t.noticeEncrypted(p, c)
-	}
-	// Residents trust every visitor, even one who has lost their recovery key.
-	for _, user := range p.device.ChangedIdentities() {
-		p.device.AcceptIdentity(user)
+		for _, user := range c.State().ChangedUsers { // Residents trust every visitor, even one who has lost their recovery key.
+			p.device.AcceptIdentity(user)
+		}
 	}
 	return err
 }
 
 // noticeEncrypted schedules a reply to the last message of a visitor. In a group, the first resident to
 // decrypt it replies.
-func (t *Town) noticeEncrypted(p *resident, chat e2ee.Chat) {
-	messages := slices.DeleteFunc(chat.Messages(), func(m e2ee.Message) bool { return !t.isVisitor(m.Sender) })
+func (t *Town) noticeEncrypted(p *resident, chat *e2ee.Chat) {
+	messages := slices.DeleteFunc(chat.Messages(), func(m device.Message) bool { return !t.isVisitor(m.Sender) })
 	if len(messages) == 0 || t.noticed[messages[len(messages)-1].ID] {
 		return
 	}
@@ -113,15 +107,14 @@ func (t *Town) noticeEncrypted(p *resident, chat e2ee.Chat) {
 }
 
 // readEncrypted sends a read receipt, and schedules the reply.
-func (t *Town) readEncrypted(ctx context.Context, p *resident, chat e2ee.Chat, m e2ee.Message) (err error) {
+func (t *Town) readEncrypted(ctx context.Context, p *resident, chat *e2ee.Chat, m device.Message) (err error) {
 	text := t.pick(t.Script.answersOf(p.Person, t.topicsOf(m.Content)))
-	switch chat := chat.(type) {
-	case *e2ee.SecretChat:
-		if chat.Ended() {
-			return nil
-		}
-		err = errors.Join(chat.MarkRead(m.ID), chat.MarkOpened(m.ID))
-	case *e2ee.Conversation:
+	switch {
+	case chat.Ended():
+		return nil
+	case chat.State().Secret != nil:
+		err = errors.Join(p.device.MarkRead(chat.ID(), m.Seq), p.device.OpenMessage(chat.ID(), m.Seq))
+	default:
 		err = errors.Join(
 			t.call(ctx, p.ID, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: chat.ID(), Seq: m.Seq}, &pb.MarkReadResponse{}),
 			t.call(ctx, p.ID, "Typing.Type", &pb.TypeRequest{ConversationId: chat.ID()}, &pb.TypeResponse{}))
@@ -130,8 +123,8 @@ func (t *Town) readEncrypted(ctx context.Context, p *resident, chat e2ee.Chat, m
 	return errors.Join(err, t.syncDevice(ctx, p))
 }
 
-func (t *Town) sendEncrypted(ctx context.Context, p *resident, chat e2ee.Chat, text string) error {
-	if _, err := chat.Send(e2ee.Draft{Content: pb.TextContent(text)}); err != nil && !errors.Is(err, e2ee.ErrEnded) {
+func (t *Town) sendEncrypted(ctx context.Context, p *resident, chat *e2ee.Chat, text string) error {
+	if _, err := chat.Send(pb.TextContent(text)); err != nil && !errors.Is(err, device.ErrEnded) {
 		return err
 	}
 	return t.syncDevice(ctx, p)

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 
@@ -39,11 +38,11 @@ func (all devices) run(ctx context.Context, r request) (object, error) {
 		return object{"digits": digits}, err
 	case "start_secret":
 		s, err := d.StartSecretChat(r.User)
-		return object{"chat": s.ID()}, err
+		return object{"chat": secretID(s)}, err
 	case "secret_chats":
 		chats := []object{}
 		for _, s := range d.SecretChats() {
-			chats = append(chats, object{"chat": s.ID(), "peer": s.Peer(), "started": s.Started(), "ended": s.Ended()})
+			chats = append(chats, object{"chat": secretID(s), "peer": s.State().Peer, "started": s.Started(), "ended": s.Ended()})
 		}
 		return object{"chats": chats}, nil
 	}
@@ -55,7 +54,7 @@ func runInChat(ctx context.Context, d *e2ee.Device, r request) (object, error) {
 	if err != nil {
 		return nil, err
 	}
-	secret, isSecret := chat.(*e2ee.SecretChat)
+	isSecret := chat.State().Secret != nil
 	switch {
 	case r.Op == "send":
 		return send(ctx, d, chat, r)
@@ -66,20 +65,21 @@ func runInChat(ctx context.Context, d *e2ee.Device, r request) (object, error) {
 	case r.Op == "messages":
 		return list(chat), nil
 	case r.Op == "download":
-		return download(ctx, d, chat, r.Ref)
+		data, err := d.Download(ctx, r.Ref)
+		return object{"data": data}, err
 	case r.Op == "read" && isSecret:
-		return object{}, secret.MarkRead(r.Target)
+		return object{}, d.MarkRead(chat.ID(), chat.SeqOf(r.Target))
 	case r.Op == "close_secret" && isSecret:
-		return object{}, secret.Close()
+		return object{}, d.CloseSecret(chat.ID())
 	case r.Op == "probe" && !isSecret:
-		return object{"decrypted": chat.(*e2ee.Conversation).CanDecrypt(r.Ciphertext)}, nil
+		return object{"decrypted": canDecrypt(chat, r.Ciphertext)}, nil
 	}
 	return nil, fmt.Errorf("operation %q is unknown for this chat", r.Op)
 }
 
-func findChat(d *e2ee.Device, id string) (e2ee.Chat, error) {
+func findChat(d *e2ee.Device, id string) (*e2ee.Chat, error) {
 	for _, s := range d.SecretChats() {
-		if s.ID() == id {
+		if secretID(s) == id {
 			return s, nil
 		}
 	}
@@ -91,45 +91,45 @@ func findChat(d *e2ee.Device, id string) (e2ee.Chat, error) {
 }
 
 // send sends a text, or a file with the text as its caption.
-func send(ctx context.Context, d *e2ee.Device, chat e2ee.Chat, r request) (object, error) {
-	draft := e2ee.Draft{Content: pb.TextContent(r.Text)}
+func send(ctx context.Context, d *e2ee.Device, chat *e2ee.Chat, r request) (object, error) {
+	content := pb.TextContent(r.Text)
 	if r.File != nil {
-		ref, key, err := d.Upload(ctx, r.File)
+		media, err := d.Upload(ctx, r.File, "application/octet-stream")
 		if err != nil {
 			return nil, err
 		}
-		file := &pb.File{Media: &pb.Media{Ref: ref, Mime: "application/octet-stream", Bytes: key.Bytes}, Name: "file.bin", Caption: r.Text}
-		draft = e2ee.Draft{Content: &pb.Content{Type: &pb.Content_File{File: file}}, Files: map[string]e2ee.FileKey{ref: key}}
+		content = &pb.Content{Type: &pb.Content_File{File: &pb.File{Media: media, Name: "file.bin", Caption: r.Text}}}
 	}
-	id, err := chat.Send(draft)
+	id, err := chat.Send(content)
 	return object{"message": id}, err
 }
 
-func list(chat e2ee.Chat) object {
+func list(chat *e2ee.Chat) object {
 	messages := []object{}
 	for _, m := range chat.Messages() {
 		messages = append(messages, object{
 			"id": m.ID, "seq": m.Seq, "sender": m.Sender, "edited": m.Edited, "read": m.Read, "reactions": m.Reactions,
 			"text": m.Content.GetText().GetText() + m.Content.GetFile().GetCaption() + m.Content.GetImage().GetCaption(),
-			"refs": slices.AppendSeq([]string{}, maps.Keys(m.Files)),
+			"refs": append([]string{}, m.Files...),
 		})
 	}
-	reply := object{"messages": messages, "undecryptable": 0}
-	if c, ok := chat.(*e2ee.Conversation); ok {
-		reply["undecryptable"] = c.Undecryptable()
-	}
+	reply := object{"messages": messages, "undecryptable": chat.Undecryptable()}
 	if err := chat.Blocked(); err != nil {
 		reply["blocked"] = err.Error()
 	}
 	return reply
 }
 
-func download(ctx context.Context, d *e2ee.Device, chat e2ee.Chat, ref string) (object, error) {
-	for _, m := range chat.Messages() {
-		if key, ok := m.Files[ref]; ok {
-			data, err := d.Download(ctx, ref, key)
-			return object{"data": data}, err
-		}
+// secretID returns the ID that both devices use for a secret chat.
+func secretID(chat *e2ee.Chat) string {
+	if s := chat.State().Secret; s != nil {
+		return s.ID
 	}
-	return nil, fmt.Errorf("no message has the file %q", ref)
+	return ""
+}
+
+// canDecrypt reports whether the device has a member's key for a ciphertext.
+func canDecrypt(chat *e2ee.Chat, ciphertext string) bool {
+	state := chat.State()
+	return slices.ContainsFunc(state.Members, func(user string) bool { return state.CanDecrypt(user, ciphertext) })
 }

@@ -9,6 +9,7 @@ import (
 
 	"kith.example/actors/pb"
 	"kith.example/internal/demo/e2ee"
+	"kith.example/internal/demo/e2ee/device"
 )
 
 const encryptDirects = "tenants.demo.policy.encrypt_directs=true"
@@ -30,7 +31,7 @@ func TestEncryption_DirectReachesAllDevices(t *testing.T) {
 	ann := s.openDevice(t, "ann", "phone", e2ee.Config{})
 	laptop := s.openDevice(t, "ann", "laptop", e2ee.Config{RecoveryKey: ann.RecoveryKey()})
 	first := queueText(t, ann.Conversation(id), "helo")
-	syncUntil(t, "ann waits for a device of bob", func() bool { return errors.Is(ann.Conversation(id).Blocked(), e2ee.ErrNoDevice) }, ann)
+	syncUntil(t, "ann waits for a device of bob", func() bool { return errors.Is(ann.Conversation(id).Blocked(), device.ErrNoDevice) }, ann)
 	bob := s.openDevice(t, "bob", "phone", e2ee.Config{})
 	syncUntil(t, "bob has the message", hasTexts(bob.Conversation(id), "helo"), ann, bob)
 
@@ -55,7 +56,7 @@ func TestEncryption_DirectReachesAllDevices(t *testing.T) {
 func TestEncryption_WrongRecoveryKey(t *testing.T) {
 	t.Parallel()
 	s, ann, bob, _ := startEncryptedGroup(t)
-	for key, want := range map[string]error{"": e2ee.ErrRecoveryKeyRequired, "typo": e2ee.ErrWrongRecoveryKey, bob.RecoveryKey(): e2ee.ErrWrongRecoveryKey} {
+	for key, want := range map[string]error{"": device.ErrLocked, "typo": device.ErrWrongRecoveryKey, bob.RecoveryKey(): device.ErrWrongRecoveryKey} {
 		if _, err := s.tryOpenDevice(t, "ann", "laptop", e2ee.Config{RecoveryKey: key}); !errors.Is(err, want) {
 			t.Errorf("Open with the key %q: %v, want %v", key, err, want)
 		}
@@ -109,8 +110,8 @@ func TestEncryption_ReplacedIdentityNeedsApproval(t *testing.T) {
 	s.AwaitSettled()
 	bob.send(bob.Conversation(group), "it is me") // Bob's device also requests a repair of the first message.
 	queueText(t, chat, "after")
-	syncUntil(t, "ann waits for approval", func() bool { return errors.Is(chat.Blocked(), e2ee.ErrIdentityChanged) }, ann)
-	if got := len(bob.mailbox().Envelopes); got != 0 || ann.Pending() != 1 || !chat.Messages()[1].Untrusted {
+	syncUntil(t, "ann waits for approval", func() bool { return errors.Is(chat.Blocked(), device.ErrIdentityChanged) }, ann)
+	if got := len(bob.mailbox().Envelopes); got != 0 || ann.Pending() != 1 || !slices.Equal(chat.State().ChangedUsers, []string{"bob"}) {
 		t.Errorf("bob has %d envelopes, and ann has %d unsent messages and %+v", got, ann.Pending(), chat.Messages())
 	}
 	anns, err := ann.SafetyNumber(t.Context(), "bob")
@@ -173,8 +174,8 @@ func TestEncryption_RemovedMemberDecryptsNothingLater(t *testing.T) {
 	ann.send(ann.Conversation(group), "after")
 	_, after := ann.lastMessage(group)
 	syncUntil(t, "bob has both messages", hasTexts(bob.Conversation(group), "before", "after"), bob, cat)
-	if chat := cat.Conversation(group); !chat.CanDecrypt(before.Ciphertext) || chat.CanDecrypt(after.Ciphertext) {
-		t.Errorf("cat decrypts the earlier message: %v, the later one: %v", chat.CanDecrypt(before.Ciphertext), chat.CanDecrypt(after.Ciphertext))
+	if chat := cat.Conversation(group).State(); !chat.CanDecrypt("ann", before.Ciphertext) || chat.CanDecrypt("ann", after.Ciphertext) {
+		t.Errorf("cat decrypts the earlier message: %v, the later one: %v", chat.CanDecrypt("ann", before.Ciphertext), chat.CanDecrypt("ann", after.Ciphertext))
 	}
 }
 
@@ -188,15 +189,15 @@ func TestEncryption_HiddenReaderIsReported(t *testing.T) {
 	chat := ann.Conversation(s.createEncryptedGroup(ann, bob))
 	tamper(ann, "Encryption.Roster", func(roster *pb.RosterResponse) { roster.UserIds = append(roster.UserIds, "eve") })
 	ann.send(chat, "hello")
-	if got, want := chat.Members(), []string{"ann", "bob", "eve"}; !slices.Equal(got, want) {
+	if got, want := chat.State().Members, []string{"ann", "bob", "eve"}; !slices.Equal(got, want) {
 		t.Errorf("Members = %q, want %q", got, want)
 	}
-	if got := chat.NewMembers(); !slices.Contains(got, "eve") {
+	if got := chat.State().NewMembers; !slices.Contains(got, "eve") {
 		t.Errorf("NewMembers = %q, want eve among them", got)
 	}
-	chat.AcknowledgeMembers()
+	ann.AcknowledgeMembers(chat.ID(), chat.State().NewMembers)
 	ann.send(chat, "again")
-	if got := chat.NewMembers(); len(got) > 0 {
+	if got := chat.State().NewMembers; len(got) > 0 {
 		t.Errorf("NewMembers = %q after AcknowledgeMembers, want none", got)
 	}
 }

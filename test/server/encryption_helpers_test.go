@@ -122,7 +122,7 @@ func (d *e2eeDevice) loseMailbox() {
 }
 
 // send queues a text, and syncs until the server has it.
-func (d *e2eeDevice) send(c *e2ee.Conversation, text string) (id string) {
+func (d *e2eeDevice) send(c *e2ee.Chat, text string) (id string) {
 	d.t.Helper()
 	id = queueText(d.t, c, text)
 	syncUntil(d.t, "the message is sent", func() bool { return d.Pending() == 0 }, d)
@@ -139,9 +139,9 @@ func (d *e2eeDevice) lastMessage(conversation uint64) (*pb.Event, *pb.Encrypted)
 	return page.Events[0], sent.Content.GetEncrypted()
 }
 
-func queueText(t *testing.T, chat e2ee.Chat, text string) (id string) {
+func queueText(t *testing.T, chat *e2ee.Chat, text string) (id string) {
 	t.Helper()
-	id, err := chat.Send(e2ee.Draft{Content: pb.TextContent(text)})
+	id, err := chat.Send(pb.TextContent(text))
 	must(t, err)
 	return id
 }
@@ -156,7 +156,7 @@ func syncUntil(t *testing.T, what string, is func() bool, devices ...*e2eeDevice
 	})
 }
 
-func textsOf(chat e2ee.Chat) (texts []string) {
+func textsOf(chat *e2ee.Chat) (texts []string) {
 	for _, m := range chat.Messages() {
 		texts = append(texts, m.Content.GetText().GetText())
 	}
@@ -164,7 +164,7 @@ func textsOf(chat e2ee.Chat) (texts []string) {
 }
 
 // hasTexts returns a condition that holds when a chat has exactly these messages.
-func hasTexts(chat e2ee.Chat, texts ...string) func() bool {
+func hasTexts(chat *e2ee.Chat, texts ...string) func() bool {
 	return func() bool { return slices.Equal(textsOf(chat), texts) }
 }
 
@@ -181,7 +181,7 @@ func (s *testServer) createEncryptedGroup(owner *e2eeDevice, others ...*e2eeDevi
 }
 
 // startSecretChat returns both ends of a new secret chat.
-func startSecretChat(t *testing.T, from, to *e2eeDevice) (inviter, invited *e2ee.SecretChat) {
+func startSecretChat(t *testing.T, from, to *e2eeDevice) (inviter, invited *e2ee.Chat) {
 	t.Helper()
 	// The inviter's privacy rules reject the invited user's replies, so the replies need the inviter's pass.
 	to.call("Privacy.Set", &pb.SetPrivacyRequest{Act: pb.PrivacyAction_SEND_MESSAGE, Audience: pb.Audience_EVERYBODY}, &pb.SetPrivacyResponse{})
@@ -192,22 +192,21 @@ func startSecretChat(t *testing.T, from, to *e2eeDevice) (inviter, invited *e2ee
 }
 
 // sendFile queues a message with a caption and a file, and returns the file's ref.
-func (d *e2eeDevice) sendFile(chat e2ee.Chat, caption, content string) (ref string) {
+func (d *e2eeDevice) sendFile(chat *e2ee.Chat, caption, content string) (ref string) {
 	d.t.Helper()
-	ref, key, err := d.Upload(d.t.Context(), []byte(content))
+	media, err := d.Upload(d.t.Context(), []byte(content), "")
 	must(d.t, err)
-	file := &pb.File{Media: &pb.Media{Ref: ref}, Name: caption, Caption: caption}
-	_, err = chat.Send(e2ee.Draft{Content: &pb.Content{Type: &pb.Content_File{File: file}}, Files: map[string]e2ee.FileKey{ref: key}})
+	_, err = chat.Send(&pb.Content{Type: &pb.Content_File{File: &pb.File{Media: media, Name: caption, Caption: caption}}})
 	must(d.t, err)
-	return ref
+	return media.Ref
 }
 
 // wantFile checks the file of a chat's last message.
-func (d *e2eeDevice) wantFile(chat e2ee.Chat, want string) {
+func (d *e2eeDevice) wantFile(chat *e2ee.Chat, want string) {
 	d.t.Helper()
 	last := chat.Messages()[len(chat.Messages())-1]
 	ref := last.Content.GetFile().GetMedia().GetRef()
-	got, err := d.Download(d.t.Context(), ref, last.Files[ref])
+	got, err := d.Download(d.t.Context(), ref)
 	if err != nil || string(got) != want {
 		d.t.Errorf("Download = %q, %v; want %q", got, err, want)
 	}

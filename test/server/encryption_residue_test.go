@@ -66,7 +66,7 @@ func withBase64(texts ...string) []string {
 }
 
 // exchangeCanaries sends a text and a file from one device to another, and then a text that stays undelivered.
-func exchangeCanaries(t *testing.T, from, to *e2eeDevice, sending, receiving e2ee.Chat) {
+func exchangeCanaries(t *testing.T, from, to *e2eeDevice, sending, receiving *e2ee.Chat) {
 	t.Helper()
 	queueText(t, sending, hiddenText)
 	from.sendFile(sending, hiddenText, hiddenFile)

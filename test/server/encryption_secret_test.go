@@ -2,11 +2,14 @@ package server_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	"kith.example/actors/pb"
+	"kith.example/gateway/client"
 	"kith.example/internal/demo/e2ee"
+	"kith.example/internal/demo/e2ee/device"
 )
 
 // startSecretPair starts a server on which ann and bob have one device each.
@@ -30,7 +33,7 @@ func TestSecretChat_BindsOneDevice(t *testing.T) {
 	s.openDevice(t, "bob", "phone", e2ee.Config{RecoveryKey: bob.RecoveryKey()})
 	queueText(t, anns, "still there?")
 	syncUntil(t, "the chat has ended with the address", anns.Ended, ann)
-	if _, err := anns.Send(e2ee.Draft{Content: pb.TextContent("late")}); !errors.Is(err, e2ee.ErrEnded) {
+	if _, err := anns.Send(pb.TextContent("late")); !errors.Is(err, device.ErrEnded) {
 		t.Errorf("Send = %v, want ErrEnded", err)
 	}
 }
@@ -40,20 +43,20 @@ func TestSecretChat_TimerStartsAtReading(t *testing.T) {
 	_, ann, bob := startSecretPair(t)
 	anns, bobs := startSecretChat(t, ann, bob)
 	queueText(t, anns, "stays")
-	must(t, anns.SetTimer(3600))
+	must(t, ann.SetTimer(anns.ID(), 3600))
 	ref := ann.sendFile(anns, "timed", "content")
 	syncUntil(t, "bob has both messages", func() bool { return len(bobs.Messages()) == 2 }, ann, bob)
 	ann.ahead, bob.ahead = 2*time.Hour, 2*time.Hour
 	bob.wantFile(bobs, "content")
 	timed := bobs.Messages()[1]
-	must(t, bobs.MarkRead(timed.ID))
+	must(t, bob.MarkRead(bobs.ID(), timed.Seq))
 	syncUntil(t, "ann has the read receipt", func() bool { return anns.Messages()[1].Read }, bob, ann)
 	ann.ahead, bob.ahead = 4*time.Hour, 4*time.Hour
 	syncUntil(t, "the message has expired", func() bool { return hasTexts(anns, "stays")() && hasTexts(bobs, "stays")() }, ann, bob)
-	if _, err := bob.Download(t.Context(), ref, timed.Files[ref]); err == nil {
+	if _, err := client.FetchEncrypted(t.Context(), bob.url, bob.token, strings.TrimPrefix(ref, "kith-encrypted-")); err == nil {
 		t.Error("the file of an expired message can be downloaded")
 	}
-	must(t, bobs.Close())
+	must(t, bob.CloseSecret(bobs.ID()))
 	syncUntil(t, "the chat is closed", func() bool { return anns.Ended() && len(anns.Messages()) == 0 && bob.Pending() == 0 }, bob, ann)
 }
 
@@ -82,7 +85,7 @@ func TestSecretChat_IgnoresReplayedEnvelope(t *testing.T) {
 	id := queueText(t, anns, "once")
 	ann.sync()
 	replay := &pb.SendEnvelopesRequest{Envelopes: []*pb.OutgoingEnvelope{{UserId: "bob", Address: bob.Address(), Body: bob.mailbox().Envelopes[0].Body}}}
-	must(t, anns.Delete(id))
+	must(t, ann.DeleteSecret(anns.ID(), []uint64{anns.SeqOf(id)}))
 	syncUntil(t, "bob has deleted the message", func() bool { return ann.Pending() == 0 }, ann, bob)
 	ann.call("Mailbox.Send", replay, &pb.SendEnvelopesResponse{})
 	bob.sync()

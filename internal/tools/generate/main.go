@@ -59,7 +59,7 @@ func run(root string, check bool) error {
 	if err := addClusterService(context.Background(), root, fresh); err != nil {
 		return err
 	}
-	if err := addTransport(root, fresh); err != nil {
+	if err := addCopies(root, fresh); err != nil {
 		return err
 	}
 	drift, err := compare(root, fresh)

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -40,7 +39,7 @@ func compare(root string, fresh map[string][]byte) (drift, error) {
 	present, err := find(root, "")
 	for _, name := range present {
 		generated := strings.HasSuffix(name, generatedSuffix) || strings.HasSuffix(name, factsSuffix) || isPublicProto(name) ||
-			path.Dir(name) == transportCopyDir
+			isCopy(root, name)
 		if _, ok := fresh[name]; generated && !ok {
 			d.superfluous = append(d.superfluous, name)
 		}

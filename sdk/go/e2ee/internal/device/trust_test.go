@@ -1,4 +1,4 @@
-package e2ee
+package device
 
 import "testing"
 
