@@ -1359,6 +1359,13 @@ export interface Methods {
    */
   'Keys.Claim': [ClaimKeysRequest, ClaimKeysResponse];
   /**
+   * PreviewToken returns a token with which a notification extension decrypts the calling device's messages. Over HTTP, it
+   * can call Mailbox.Read, Keys.Get, and Messages.History in encrypted conversations. It lasts 30 days, or until the
+   * device signs out or its address changes, so fetch one each time the app starts. It fails with `address_not_found`
+   * until the device has published its keys.
+   */
+  'Keys.PreviewToken': [PreviewTokenRequest, PreviewTokenResponse];
+  /**
    * Send appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept
    * messages from the caller, the call succeeds but delivers nothing to them; see `needs_request`. A retry can deliver an
    * envelope twice.
@@ -2823,6 +2830,7 @@ export type Query =
   | 'Encryption.Verify'
   | 'Keys.Status'
   | 'Keys.Get'
+  | 'Keys.PreviewToken'
   | 'Mailbox.Read'
   | 'Mailbox.Pass'
   | 'Vault.Get'
@@ -10216,6 +10224,14 @@ export interface GetKeysResponse {
    * remaining users again.
    */
   users?: UserKeys[];
+}
+
+export type PreviewTokenRequest = Record<string, never>;
+
+export interface PreviewTokenResponse {
+  token?: string;
+  /** Unix milliseconds. */
+  expires_at?: number;
 }
 
 export interface ClaimKeysRequest {

@@ -75,7 +75,8 @@ async function fetchRange(kith: KithClient, { path, max_bytes: limit }: Transfer
   if (!response) return { bytes: new Uint8Array(), total: offset };
   const { headers, status } = response;
   requireFits(Number(headers.get('Content-Length')), limit);
-  const bytes = new Uint8Array(await response.arrayBuffer().catch((cause) => Promise.reject(noResponse(cause))));
+  const body = await response.arrayBuffer().catch((cause) => Promise.reject(noResponse(cause)));
+  const bytes = new Uint8Array(body);
   if (status !== 206) return { bytes: bytes.subarray(offset), total: bytes.length }; // A proxy may ignore the range.
   return { bytes, total: Number(headers.get('Content-Range')?.split('/')[1]) };
 }
