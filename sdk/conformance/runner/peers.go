@@ -86,6 +86,8 @@ func (r *run) addPeer(name, command string) (*device, error) {
 	}
 	peer.id.device = kind.device
 	peer.reader = r.reader
+	// As in plain chats, only a scenario's own steps move another user's markers.
+	peer.proxy.inject(fault{Method: "Receipts.MarkDelivered", Action: reject, Code: "denied", Always: true, fired: true})
 	r.peers[name] = peer
 	return peer, nil
 }

@@ -39,14 +39,14 @@ scenarios:
       - download: {bytes: 100000}
       - stored: {text: Club, want: {count: {at_least: 1}}}
       - stored: {text: plaintext, want: {count: 0}} # Each text ends with this word.
-      - expect_files: {count: {at_least: 2}, readable: 0}
+      - expect_files: {want: {count: {at_least: 2}, readable: 0}}
 
   - name: secret-chat
     checks: [K1, K2]
     own_server: true
     steps:
-      - server: {method: Directs.Open, request: {user_id: $ann}}
       - start
+      - server: {method: Directs.Open, request: {user_id: $ann}}
       - open_direct: {user: $bob}
       - back_up
       - engine: {method: StartSecretChat, request: {user_id: $bob}, as: secret}
@@ -297,22 +297,22 @@ scenarios:
       - close
       - open: {user: $cat}
       - expect: {device: ready, chats: []}
-      - expect_files: {count: {at_least: 3}}
+      - expect_files: {want: {count: {at_least: 3}}}
       - sign_out
       - close
       - start
       - expect: {device: ready, messages: [""]}
       - sign_out
-      - expect_files: {count: 0}
+      - expect_files: {want: {count: 0}}
 
   - name: signed-out-by-server
     checks: [K11]
     steps:
       - start
-      - expect_files: {count: {at_least: 1}}
+      - expect_files: {want: {count: {at_least: 1}}}
       - server: {user: $ann, method: Devices.SignOut, request: {device_id: phone}}
       - expect: {status: signed_out}
-      - expect_files: {count: 0}
+      - expect_files: {want: {count: 0}}
 
   - name: corrupt-store
     checks: [K12]
@@ -382,13 +382,12 @@ scenarios:
       - open_direct: {user: $cat, as: direct}
       - send: {chat: $direct.chat, text: hello}
       - expect: {chat: $direct.chat, outbox: [{status: pending}], encryption: {blocked: no_device}}
-      - offline
-      - settle
+      - reset_traffic
+      - expect_traffic: {Keys.Get: {at_least: 3}} # The client has tried again.
       - close
       - open: {on: cat}
       - expect: {on: cat, device: ready}
       - expect_registered: {on: cat, chat: $direct.chat}
-      - repair
       - open: {hours: 48}
       - watch: {on: cat, chat: $direct.chat}
       - expect: {on: cat, chat: $direct.chat, messages: [hello]}

@@ -77,7 +77,8 @@ scenarios:
       - open
       - watch
       - await_faults
-      - expect: {messages: [one, two (pending)]}
+      # The engine recognizes its message without asking the server again, so the held reply can be the second one.
+      - expect: {only: plain, messages: [one, two (pending)]}
       - repair
       - synced
       - expect_history: {messages: [one, two]}
@@ -188,8 +189,8 @@ scenarios:
       - kill
       - open
       - expect: {outbox: {length: $accepted.count}}
-      # Acknowledged messages make room at once, even before a sync has fetched them.
-      - fault: {method: Dialogs.Sync, action: hold_reply, always: true}
+      # Acknowledged messages make room at once, even before a sync has fetched them. The engine syncs before it sends.
+      - fault: {only: plain, method: Dialogs.Sync, action: hold_reply, always: true}
       - repair
       - expect_traffic: {Messages.Send: {at_least: 2}}
       - send: {chat: $other.chat, text: room again}
@@ -201,6 +202,7 @@ scenarios:
 
   - name: first-message
     checks: [O11]
+    plain_only: A device sends to a new encrypted chat only after a sync, and has its history at once.
     steps:
       # The sync that adds a chat returns none of its messages.
       - start
@@ -256,6 +258,7 @@ scenarios:
 
   - name: reply-is-no-receipt
     checks: [O12]
+    devices: [laptop]
     steps:
       - start
       - server: {method: Directs.Open, request: {user_id: $ann}}

@@ -10,6 +10,7 @@ requirements:
 scenarios:
   - name: receive
     checks: [R1]
+    devices: [laptop]
     steps:
       - post: {text: old, as: old}
       - server: {method: Reactions.React, request: {conversation_id: $chat, seq: $old.seq, emoji: [🎉]}}
@@ -36,6 +37,7 @@ scenarios:
 
   - name: react
     checks: [R2, R3]
+    devices: [laptop]
     steps:
       - post: {text: one, as: one}
       - server: {method: Reactions.React, request: {conversation_id: $chat, seq: $one.seq, emoji: [👍]}}
@@ -51,7 +53,8 @@ scenarios:
       - repair
       - expect_server: {user: $ann, method: Reactions.List, request: {conversation_id: $chat, seqs: [$one.seq]}, want: {messages: [{mine: [👍]}]}}
       - expect: {outbox: [], reactions: {one: [{emoji: 👍, count: 2, mine: true}]}}
-      - fault: {method: Reactions.React, action: reject, code: denied}
+      - fault: {only: plain, method: Reactions.React, action: reject, code: denied}
+      - fault: {only: encrypted, method: Messages.Send, action: reject, code: denied}
       - react: {seq: $one.seq, emoji: [🔥]}
       - await_faults
       - expect: {reactions: {one: [{emoji: 👍, count: 2, mine: true}]}}
@@ -61,6 +64,7 @@ scenarios:
 
   - name: stored
     checks: [R3]
+    plain_only: The cache has no reactions of encrypted chats. See encryption/stored.
     steps:
       - post: {text: one, as: one}
       - server: {method: Reactions.React, request: {conversation_id: $chat, seq: $one.seq, emoji: [applause]}}
@@ -79,6 +83,7 @@ scenarios:
 
   - name: receipts
     checks: [R4, R5]
+    devices: [laptop]
     steps:
       - start
       - server: {method: Directs.Open, request: {user_id: $ann}}

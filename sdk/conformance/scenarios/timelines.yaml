@@ -10,6 +10,7 @@ requirements:
 scenarios:
   - name: live
     checks: [T1]
+    devices: [laptop]
     steps:
       - start
       - post: {text: one}
@@ -35,6 +36,7 @@ scenarios:
 
   - name: edit-and-delete
     checks: [T3]
+    devices: [laptop]
     steps:
       - post: {user: $ann, text: one, as: one}
       - post: {user: $ann, text: two, as: two}
@@ -77,6 +79,7 @@ scenarios:
 
   - name: delayed-history
     checks: [T4]
+    plain_only: The device answers Messages.History itself, so no reply can be delayed.
     steps:
       - post: {text: one, as: one}
       - post: {text: two, as: two}
