@@ -110,6 +110,7 @@ type queued struct {
 	Epoch    string    // the server's epoch when the item was queued, or empty if it is not known yet
 	RootChat uint64    // for an item in a thread, the chat of the thread's root
 	RootSeq  uint64
+	Blocked  bool // the engine has answered with CodeBlocked; it recognizes a retry at any age, so the item never expires
 	Error    *Error
 	Upload   *upload // the file to upload first, if any
 

@@ -113,11 +113,11 @@ func shouldWait(err error) bool {
 
 // attempt sends an item once. For a message, it returns the seq.
 func (c *Client) attempt(ctx context.Context, id string) (seq uint64, err error) {
-	q, isFirst, err := c.prepare(ctx, id)
+	q, err := c.prepare(ctx, id)
 	if q == nil || err != nil {
 		return 0, err
 	}
-	if c.opts.Now().Sub(q.SentAt) > retryWindow {
+	if !q.Blocked && c.opts.Now().Sub(q.SentAt) > retryWindow {
 		return 0, newError(CodeExpired, "the request may have been sent, and is too old to retry safely")
 	}
 	sent := &api.SendResponse{}
@@ -126,8 +126,8 @@ func (c *Client) attempt(ctx context.Context, id string) (seq uint64, err error)
 		resp = &emptypb.Empty{}
 	}
 	err = c.sendItem(ctx, q, resp)
-	if isFirst && hasCode(err, CodeBlocked) { // Nothing was sent, so the item can wait beyond retryWindow.
-		if _, failure := c.updateItem(id, func(q *queued) { q.SentAt = time.Time{} }); failure != nil {
+	if !q.Blocked && hasCode(err, CodeBlocked) {
+		if _, failure := c.updateItem(id, func(q *queued) { q.Blocked = true }); failure != nil {
 			return 0, failure
 		}
 	}
@@ -136,42 +136,41 @@ func (c *Client) attempt(ctx context.Context, id string) (seq uint64, err error)
 
 // prepare uploads an item's file, and records the first attempt. It returns nil if the item is gone or has failed. If the
 // storage is full, the item must wait: without the record, it could be sent again after the server forgets its ID.
-func (c *Client) prepare(ctx context.Context, id string) (q *queued, isFirst bool, err error) {
+func (c *Client) prepare(ctx context.Context, id string) (*queued, error) {
 	c.mu.Lock()
-	q = c.findItem(id)
+	q := c.findItem(id)
 	restored := q != nil && q.After > c.headOf(q)
 	c.mu.Unlock()
 	switch {
 	case q == nil || q.Error != nil:
-		return nil, false, nil
+		return nil, nil
 	case restored && !q.SentAt.IsZero():
-		q, err = c.updateItem(id, func(q *queued) { q.After = c.headOf(q) })
-		return q, false, err
+		return c.updateItem(id, func(q *queued) { q.After = c.headOf(q) })
 	case !q.SentAt.IsZero():
-		return q, false, nil
+		return q, nil
 	}
 	req := q.request
-	if q.Upload != nil && !isEncryptedRef(mediaOf(req.(*api.SendRequest).Content).Ref) {
+	if q.Upload != nil {
 		uploaded, err := c.uploadItem(ctx, q)
 		if err != nil {
-			return nil, false, err
+			return nil, err
 		}
 		req = proto.Clone(req)
 		proto.Merge(mediaOf(req.(*api.SendRequest).Content), uploaded)
 	}
 	if err := ctx.Err(); err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	q, err = c.updateItem(id, func(q *queued) {
+	q, err := c.updateItem(id, func(q *queued) {
 		// Round strips the monotonic clock, which may stop while the device sleeps.
 		q.SentAt = c.opts.Now().Round(0)
 		q.After = c.headOf(q)
 		q.request = req
 	})
 	if q != nil && q.Error != nil { // See refuseQueued.
-		return nil, false, err
+		return nil, err
 	}
-	return q, true, err
+	return q, err
 }
 
 // headOf returns the last known seq of an item's chat. c.mu must be held.
