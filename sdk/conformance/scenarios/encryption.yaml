@@ -131,7 +131,7 @@ scenarios:
       - watch
       - expect: {device: locked}
       - engine: {method: Unlock, request: {recovery_key: $recovery_key}}
-      - engine: {method: Restore, want: {files: 1, damaged_parts: 0}}
+      - engine: {method: Restore, want: {messages: 3, damaged_parts: 0}}
       - expect: {messages: [theirs, mine, ""]}
       - offline
       - download: {bytes: 100000}
