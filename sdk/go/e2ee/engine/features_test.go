@@ -1,0 +1,148 @@
+package engine
+
+import (
+	"bytes"
+	"image"
+	"image/jpeg"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"kith.example/sdk/go/api"
+	pb "kith.example/sdk/go/e2ee/enginepb"
+)
+
+func randomFile(size int) []byte {
+	file := make([]byte, size)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(file) // It cannot fail.
+	return file
+}
+
+func TestUpload_RoundTripsAnySize(t *testing.T) {
+	t.Parallel()
+	ann, bob, group := startPair(t)
+	var names []string
+	for name, size := range map[string]int{"empty": 0, "byte": 1, "chunk": 64 << 10, "mebibyte": 1 << 20, "large": 3<<20 + 17} {
+		ref := ann.sendFile(group, name, randomFile(size))
+		names = append(names, name)
+		bob.await(group, names...)
+		if got := bob.readFile(ref); !bytes.Equal(got, randomFile(size)) {
+			t.Errorf("%s: got %d other bytes", name, len(got))
+		}
+	}
+}
+
+func TestUpload_RemovesMetadata(t *testing.T) {
+	t.Parallel()
+	ann, bob, group := startPair(t)
+	var plain bytes.Buffer
+	must(t, jpeg.Encode(&plain, image.NewGray(image.Rect(0, 0, 8, 8)), nil))
+	photo := slices.Concat(plain.Bytes()[:2], []byte("\xff\xfe\x00\x0bat my home"[:13]), plain.Bytes()[2:])
+	sound := []byte("RIFF\x38\x00\x00\x00WAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00\x40\x1f\x00\x00\x40\x1f\x00\x00\x01\x00\x08\x00" +
+		"LIST\x08\x00\x00\x00at my hodata\x04\x00\x00\x00tone")
+	photoRef := ann.sendFile(group, "photo", photo)
+	soundRef := ann.sendFile(group, "sound", sound)
+	bob.await(group, "photo", "sound")
+	if got := bob.readFile(photoRef); bytes.Contains(got, []byte("at my")) || !bytes.HasSuffix(got, plain.Bytes()[100:]) {
+		t.Errorf("the photo is %q", got)
+	}
+	if got := bob.readFile(soundRef); bytes.Contains(got, []byte("at my")) || !bytes.HasSuffix(got, []byte("tone")) {
+		t.Errorf("the sound is %q", got)
+	}
+	ann.files["raw"] = []byte("II*\x00 a raw photo")
+	req := &pb.UploadRequest{ConversationId: group, RequestId: "raw", Source: "raw", Bytes: uint64(len(ann.files["raw"])), Media: true}
+	if err := ann.try("Engine.Upload", req, nil); reasonOf(err) != "metadata_not_removable" {
+		t.Errorf("Upload of a raw photo = %v, want metadata_not_removable", err)
+	}
+}
+
+func TestBackUp_RestoresAllButDeletedMessages(t *testing.T) {
+	t.Parallel()
+	ann, bob, group := startPair(t)
+	edited := ann.send(group, "helo")
+	deleted := bob.send(group, "deleted")
+	ref := bob.sendFile(group, "file", randomFile(2<<20))
+	ann.await(group, "helo", "deleted", "file")
+	result := &pb.BackupResult{}
+	ann.call("Engine.BackUp", &pb.BackUpRequest{}, result)
+	if want := (&pb.BackupResult{Messages: 3, Files: 1}); !proto.Equal(result, want) {
+		t.Errorf("the first backup has %v, want %v", result, want)
+	}
+	ann.call("Messages.Edit", &api.EditRequest{ConversationId: group, RequestId: "edit", Seq: edited, Content: text("hello")}, nil)
+	bob.call("Messages.Revoke", &api.RevokeRequest{ConversationId: group, Seq: deleted}, nil)
+	ann.await(group, "hello", "file")
+	bob.await(group, "hello", "file")
+	ann.call("Engine.BackUp", &pb.BackUpRequest{}, result)
+	if want := (&pb.BackupResult{Messages: 1}); !proto.Equal(result, want) {
+		t.Errorf("the second backup has %v, want %v", result, want)
+	}
+
+	key := &pb.RecoveryKeyValue{}
+	ann.call("Engine.RecoveryKey", &pb.Empty{}, key)
+	clear(ann.rows)
+	clear(ann.files)
+	must(t, ann.restart())
+	ann.call("Engine.Unlock", key, nil)
+	ann.call("Engine.Restore", &pb.Empty{}, result)
+	if want := (&pb.BackupResult{Messages: 2, Files: 1}); !proto.Equal(result, want) {
+		t.Errorf("the restore has %v, want %v", result, want)
+	}
+	ann.await(group, "hello", "file")
+	if !bytes.Equal(ann.readFile(ref), randomFile(2<<20)) {
+		t.Error("the restored file differs")
+	}
+}
+
+func TestPreview_DecryptsWithReadOnlyTokenAndStoresNothing(t *testing.T) {
+	t.Parallel()
+	ann, bob, group := startPair(t)
+	token := &api.PreviewTokenResponse{}
+	bob.call("Keys.PreviewToken", &api.PreviewTokenRequest{}, token)
+	seq := ann.send(group, "hello")
+	timed := &api.SendResponse{}
+	ann.call("Messages.Send", &api.SendRequest{ConversationId: group, RequestId: "timed", Content: text("timed"), AutoDeleteSeconds: 86400}, timed)
+
+	extension := &phone{t: t, user: "bob", server: bob.server, key: bob.key, rows: maps.Clone(bob.rows), isPreview: true}
+	extension.server.Token = token.Token
+	must(t, extension.restart())
+	defer extension.engine.Close()
+	found := &pb.FoundMessage{}
+	extension.call("Engine.Preview", &pb.MessageRequest{ConversationId: group, Seq: seq}, found)
+	if !bytes.Contains(found.Message.Body, []byte("hello")) || found.Message.By != "ann" || extension.writes > 0 {
+		t.Errorf("the preview is %v, after %d writes", found, extension.writes)
+	}
+	if err := extension.try("Engine.Preview", &pb.MessageRequest{ConversationId: group, Seq: timed.Seq}, nil); reasonOf(err) != "preview_unavailable" {
+		t.Errorf("the preview of a timed message = %v, want preview_unavailable", err)
+	}
+	bob.await(group, "hello", "timed")
+
+	bob.ahead = 25 * time.Hour
+	must(t, bob.restart())
+	if got := bob.texts(group); !slices.Equal(got, []string{"hello"}) {
+		t.Errorf("a day later and offline, bob has %q", got)
+	}
+}
+
+func TestSearch_IgnoresCaseAndAccents(t *testing.T) {
+	t.Parallel()
+	ann, _, group := startPair(t)
+	ann.send(group, "Crème brûlée at noon")
+	ann.send(group, "cream at noon")
+	ann.await(group, "Crème brûlée at noon", "cream at noon")
+	found := &pb.LocalSearchResponse{}
+	ann.call("Engine.Search", &pb.LocalSearchRequest{Text: "NOON creme"}, found)
+	if len(found.Messages) != 1 {
+		t.Fatalf("found %v, want one message", found)
+	}
+	evidence := &pb.MessageEvidence{}
+	ann.call("Engine.Evidence", &pb.MessageRequest{ConversationId: group, Seq: found.Messages[0].Message.Seq}, evidence)
+	verified := &api.VerifyCommitmentResponse{}
+	ann.call("Encryption.Verify", &api.VerifyCommitmentRequest{ConversationId: group, Seq: evidence.Seq, Key: evidence.Key, Payload: evidence.Payload}, verified)
+	if verified.UserId != "ann" {
+		t.Errorf("the author is %q, want ann", verified.UserId)
+	}
+}
