@@ -74,7 +74,7 @@ async function isIntact(database: SqliteDatabase): Promise<boolean> {
   try {
     return (await select<{ quick_check: string }>(database, 'PRAGMA quick_check(1)'))[0]?.quick_check === 'ok';
   } catch (error) {
-    if (/malformed|not a database/.test(String(error))) return false;
+    if (/malformed|not a database|unsupported file format/.test(String(error))) return false;
     throw error; // A locked or inaccessible database must not be deleted.
   }
 }

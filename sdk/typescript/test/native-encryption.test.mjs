@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { encryptDirects, encryptionSettings } from '../../../web/test/encryption-fixture.mjs';
@@ -24,8 +24,11 @@ let users = 0;
 before(async () => {
   server = await Server.start(...encryptionSettings, encryptDirects);
   url = `http://127.0.0.1:${server.port}`;
-  await run(join(import.meta.dirname, '../pack'), '0.1.0', root);
-  await run('tar', '-xzf', 'kith_0.1.0_sdk_typescript.tgz');
+  const releaseDir = process.env.TEST_RELEASE_DIR;
+  if (!releaseDir) await run(join(import.meta.dirname, '../pack'), '0.1.0', root);
+  const packages = resolve(releaseDir || root);
+  const tarball = (await readdir(packages)).find((name) => name.endsWith('_sdk_typescript.tgz'));
+  await run('tar', '-xzf', join(packages, tarball));
   await symlink(join(import.meta.dirname, '../node_modules'), join(sdk, 'node_modules'));
 });
 

@@ -147,9 +147,10 @@ export class Host {
     const { now, onError } = this.#options;
     try {
       const json = JSON.stringify({ now: Math.floor(now()), ...input });
-      const { outputs = [], wake_at }: Outputs = JSON.parse(await this.#engine.exchange(json));
+      const { outputs = [], wake_at = 0 }: Outputs = JSON.parse(await this.#engine.exchange(json));
       this.#cancelWake?.();
-      if (wake_at) this.#cancelWake = this.#timers.after(Math.min(wake_at - now(), maxWakeDelay), () => this.send({}));
+      const delay = Math.max(0, Math.min(wake_at - now(), maxWakeDelay));
+      if (wake_at) this.#cancelWake = this.#timers.after(delay, () => this.send({}));
       return outputs;
     } catch (cause) {
       const failure = { reason: 'encryption_crashed', message: `the encryption engine failed: ${cause}` };
