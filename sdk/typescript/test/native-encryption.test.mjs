@@ -70,10 +70,12 @@ class Device {
   async open(key) {
     const { KithClient } = await load('node/index.js');
     this.encryption = (await this.entry(key)).create();
-    const kith = await KithClient.open({ url, token: this.token, plugins: [this.encryption], onError() {} });
+    this.errors = [];
+    const onError = (error) => error.code === 'storage' && this.errors.push(error.reason);
+    const kith = await KithClient.open({ url, token: this.token, plugins: [this.encryption], onError });
     this.t.after(() => kith.close());
     this.kith = kith;
-    await until(false, () => this.encryption.status.value === 'starting');
+    await until(false, () => this.encryption.status.value === 'starting' && !this.errors.length);
     return this;
   }
 
@@ -129,20 +131,23 @@ for (const platform of Object.keys(platforms))
     test('a second client and a wrong key are refused, and change nothing', async (t) => {
       const { ann, chat } = await twoUsers(t);
       await assert.rejects(ann.open(), { code: 'storage', reason: 'store_in_use' });
-      await assert.rejects(ann.encryption.deleteUnreadableStore(), { code: 'invalid' });
       await ann.kith.close();
-      await assert.rejects(ann.open(randomBytes(32)), { code: 'storage', reason: 'wrong_store_key' });
+      await ann.open(randomBytes(32));
+      assert.deepEqual(ann.errors, ['wrong_store_key']);
+      await assert.rejects(ann.kith.call('Dialogs.List', {}), { code: 'storage', reason: 'wrong_store_key' });
+      await ann.kith.close();
       await assert.rejects(ann.open(new Uint8Array()), { code: 'invalid' });
       await (await ann.open()).shows(chat, 'confidential');
     });
 
-    test('a corrupt store is not repaired, but can be deleted', async (t) => {
+    test('a corrupt store is not repaired, and a sign-out deletes it', async (t) => {
       const ann = await new Device(t, platform).open();
       await ann.kith.close();
       for (const [path, bytes] of await ann.files()) await writeFile(path, bytes.fill('?', 30, bytes.length >> 1));
-      for (let i = 0; i < 2; i++) await assert.rejects(ann.open(), { code: 'storage', reason: 'store_corrupt' });
-      await ann.encryption.deleteUnreadableStore();
-      assert.equal((await ann.open()).encryption.status.value, 'locked');
+      await (await ann.open()).kith.close();
+      assert.deepEqual((await ann.open()).errors, ['store_corrupt']);
+      await ann.kith.signOut();
+      assert.deepEqual(await readdir(ann.directory), []);
     });
 
     test('a preview decrypts a message without changing the store, and the client decrypts it again', async (t) => {

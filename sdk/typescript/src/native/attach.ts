@@ -2,6 +2,7 @@
 
 import type { KithClient } from '../client.ts';
 import { withEpoch, withoutLocalTargets } from '../epoch.ts';
+import type { KithError } from '../errors.ts';
 import type { Method } from '../methods.ts';
 import { httpMethods } from '../tables.gen.ts';
 import type { Event } from '../types.ts';
@@ -15,6 +16,9 @@ import { runTransfer } from './transfers.ts';
 /** chatOf returns the ID of a chat's channel, or 0 for any other. */
 const chatOf = (channel = '') => (channel.startsWith('c:') ? Number(channel.slice(2)) : 0);
 
+/** With these reasons, the client opens, so that it can sign out. It sends nothing, and applies no event. */
+const unreadableReasons: unknown[] = ['wrong_store_key', 'store_corrupt'];
+
 /** Attached is a running engine. After `close`, the client's calls fail, so that none bypasses the engine. */
 export interface Attached {
   ask: Ask;
@@ -26,8 +30,20 @@ export async function attach(kith: KithClient, runtime: Runtime, state: State): 
   const { hooks, sync } = core;
   const { event: onEvent, signal: onSignal } = sync.listener;
 
+  let cancelRetry: (() => void) | undefined;
+
+  /** retryBlocked applies the app's backoff. Without one, the outbox retries at its own interval. */
+  function retryBlocked() {
+    if (!core.backoff) return;
+    cancelRetry ??= core.timers.after(core.backoff.max, () => {
+      cancelRetry = undefined;
+      core.outbox.resumeBlocked();
+    });
+  }
+
   const ask: Ask = async (method, request) => {
     const { body = {}, error, pass } = await (await opened).request(method, request);
+    if (error?.code === 'blocked') retryBlocked();
     if (error) throw await core.toError({ ...error, detail: toError(error).message });
     return pass ? undefined : body;
   };
@@ -81,16 +97,19 @@ export async function attach(kith: KithClient, runtime: Runtime, state: State): 
   hooks.route = (method, request, send) =>
     httpMethods[method] === false ? undefined : route(method, request, send as () => Promise<never>);
   const opened = open();
-  const host = await opened;
-  sync.listener.event = (channel, event) => host.send({ event: { conversation_id: chatOf(channel), event } });
+  const host = await opened.catch((error: KithError) => {
+    if (!unreadableReasons.includes(error.reason)) throw error;
+    core.onError(error);
+  });
+  sync.listener.event = (channel, event) => host?.send({ event: { conversation_id: chatOf(channel), event } });
   sync.listener.signal = (event) =>
-    host.send({ event: { conversation_id: chatOf(event.channel), event, signal: true } });
-  const unsubscribe = core.connection.connected.subscribe((connected) => host.send({ connected }));
+    host?.send({ event: { conversation_id: chatOf(event.channel), event, signal: true } });
+  const unsubscribe = core.connection.connected.subscribe((connected) => host?.send({ connected }));
   return {
     ask,
-    close() {
+    async close() {
       unsubscribe();
-      return host.close();
+      await host?.close();
     },
   };
 }

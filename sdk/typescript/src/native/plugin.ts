@@ -31,20 +31,11 @@ export interface NativeEncryption extends CommonEncryption {
   backUp(options?: { days?: number }): Promise<BackupResult>;
   /** engine invokes a method of the service Engine, as in `engine('Unlock', { recovery_key })`. */
   engine: EngineCall;
-  /**
-   * deleteUnreadableStore deletes the keys and the history for which `KithClient.open` has failed with
-   * `wrong_store_key` or `store_corrupt`. The device is then locked. Ask the user first.
-   */
-  deleteUnreadableStore(): Promise<void>;
 }
-
-const unreadableReasons: unknown[] = ['wrong_store_key', 'store_corrupt'];
 
 export function createPlugin(runtime: Runtime): NativeEncryption {
   const state = createState();
   let current: { kith: KithClient; attached: Promise<Attached> } | undefined;
-  /** The name of the store that has last failed to open, if no retry can succeed. */
-  let unreadable: string | undefined;
 
   function requireClient() {
     if (!current) throw new KithError('offline', 'the plugin has no open client');
@@ -63,25 +54,17 @@ export function createPlugin(runtime: Runtime): NativeEncryption {
   const plugin: Plugin = async (kith) => {
     if (current) throw new KithError('invalid', 'another client uses this plugin');
     const name = storeName(kith.tenant, kith.userId);
-    unreadable = undefined;
     current = { kith, attached: attach(kith, runtime, state) };
     const { close } = await current.attached.catch((error: KithError) => {
-      if (unreadableReasons.includes(error.reason)) unreadable = name;
       detach();
       throw error;
     });
     return { close: () => close().finally(detach), erase: () => runtime.deleteStore(name) };
   };
 
-  async function deleteUnreadableStore() {
-    if (!unreadable) throw new KithError('invalid', 'no store has failed to open');
-    await runtime.deleteStore(unreadable);
-    unreadable = undefined;
-  }
-
   const ask: Ask = async (method, request) => (await requireClient().attached).ask(method, request);
   const methods = createMethods(ask, () => requireClient().kith);
-  return Object.assign(plugin, state, methods, { deleteUnreadableStore });
+  return Object.assign(plugin, state, methods);
 }
 
 /** unless returns a function that turns an error with a code or reason into undefined. */
@@ -90,7 +73,7 @@ const unless = (expected: string) => (error: KithError) => {
   return undefined;
 };
 
-type Methods = Omit<NativeEncryption, 'status' | 'chats' | 'isRecoveryKeyUnsaved' | 'deleteUnreadableStore'>;
+type Methods = Omit<NativeEncryption, 'status' | 'chats' | 'isRecoveryKeyUnsaved'>;
 
 /** createMethods gives the engine's methods the names and shapes that they have in browsers. */
 function createMethods(ask: Ask, client: () => KithClient): Methods {

@@ -22,8 +22,8 @@ export interface EncryptionOptions {
 }
 
 /**
- * createEncryption returns the plugin. With it, `KithClient.open` can fail with `storage` and the reason
- * `store_in_use`, `wrong_store_key` or `store_corrupt`.
+ * createEncryption returns the plugin. With it, `KithClient.open` can fail with the reason `store_in_use`. For
+ * `wrong_store_key` and `store_corrupt`, the client opens, passes the error to `onError`, and fails every call with it.
  */
 export const createEncryption = (options: EncryptionOptions): NativeEncryption => createPlugin(createRuntime(options));
 
