@@ -8,7 +8,7 @@ const encryption = createEncryption();
 const timelines = new Map();
 let kith;
 
-const formatMessage = ({ id, seq, sender, text, status }) => ({ id, seq, sender, text, status });
+const formatMessage = ({ id, seq, sender, text, status, reactions }) => ({ id, seq, sender, text, status, reactions });
 const formatTimeline = ([chat, { messages }]) => [chat, { messages: messages.value.map(formatMessage) }];
 
 const commands = {
@@ -25,7 +25,7 @@ const commands = {
   close: () => kith.close(),
   state: () => ({
     status: kith.status.value,
-    chats: kith.chats.value.map(({ id }) => ({ id })),
+    chats: kith.chats.value.map(({ id, lastMessage }) => ({ id, last_text: lastMessage?.text })),
     timelines: Object.fromEntries([...timelines].map(formatTimeline)),
     outbox: kith.outbox.items.value.map(({ id, error }) => ({ id, status: error ? 'failed' : 'pending' })),
     encryption: { device: encryption.status.value },
@@ -38,6 +38,8 @@ const commands = {
   },
   watch: ({ chat }) => void timelines.set(chat, kith.timeline(chat)),
   send: async ({ chat, text }) => ({ id: await kith.send(chat, text) }),
+  edit: async ({ chat, seq, text }) => ({ id: await kith.edit(chat, seq, text) }),
+  react: async ({ chat, seq, emoji }) => ({ id: await kith.react(chat, seq, emoji) }),
   send_file: async ({ chat, name, bytes }) => ({ id: await kith.sendFile(chat, Uint8Array.from(bytes), { name }) }),
   async download({ chat, seq }) {
     const { content } = timelines.get(chat).messages.value.find((message) => message.seq === seq);

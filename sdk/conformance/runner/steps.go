@@ -285,12 +285,15 @@ func (r *run) view(a arguments) (object, error) {
 	maps.Copy(view, raw)
 	reactions := object{}
 	receipts := object{}
+	seqs := object{}
 	for _, m := range t.Messages {
 		reactions[m.Text] = m.Reactions
 		receipts[m.Text] = m.Receipt
+		seqs[m.Text] = m.Seq
 	}
 	view["reactions"] = reactions
 	view["receipts"] = receipts
+	view["seqs"] = seqs
 	maps.DeleteFunc(s.Online, func(_ string, online bool) bool { return !online })
 	view["online"] = slices.Sorted(maps.Keys(s.Online))
 	encryption, _ := raw["encryption"].(object)
