@@ -30,13 +30,14 @@ export async function attach(kith: KithClient, runtime: Runtime, state: State): 
   const { hooks, sync } = core;
   const { event: onEvent, signal: onSignal } = sync.listener;
 
-  let cancelRetry: (() => void) | undefined;
+  let isRetryScheduled = false;
 
   /** retryBlocked applies the app's backoff. Without one, the outbox retries at its own interval. */
   function retryBlocked() {
-    if (!core.backoff) return;
-    cancelRetry ??= core.timers.after(core.backoff.max, () => {
-      cancelRetry = undefined;
+    if (!core.backoff || isRetryScheduled) return;
+    isRetryScheduled = true;
+    core.timers.after(core.backoff.max, () => {
+      isRetryScheduled = false;
       core.outbox.resumeBlocked();
     });
   }
