@@ -25,6 +25,8 @@ var generalMethods = map[string]handler{
 // syncDialogs gives the host the server's changes, with the encrypted conversations as this device has them.
 func syncDialogs(e *Engine, req *api.SyncRequest) (proto.Message, error) {
 	page := &api.SyncResponse{}
+	e.receipts[page] = map[uint64]peerMarks{}
+	defer delete(e.receipts, page)
 	if err := (host{e}).Call("Dialogs.Sync", req, page); err != nil {
 		return nil, err
 	}
@@ -36,6 +38,7 @@ func syncDialogs(e *Engine, req *api.SyncRequest) (proto.Message, error) {
 		return nil, cmp.Or(err, error(device.ErrStarting))
 	}
 	e.report(err) // The host gets placeholders, so that a full store does not stop its other chats.
+	e.receipts.applyTo(page)
 	return page, nil
 }
 

@@ -36,10 +36,13 @@ type Engine struct {
 
 	background
 	published published
+	receipts  overtakingReceipts
 }
 
 // New returns an engine that waits for its `open` input.
-func New() *Engine { return &Engine{tasks: newScheduler(), questions: map[uint64]*question{}} }
+func New() *Engine {
+	return &Engine{tasks: newScheduler(), questions: map[uint64]*question{}, receipts: overtakingReceipts{}}
+}
 
 // Close frees the engine. Work that was not stored is dropped, as in a crash.
 func (e *Engine) Close() { e.tasks.stop() }

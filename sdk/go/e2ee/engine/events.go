@@ -37,6 +37,7 @@ func (e *Engine) receive(in *pb.ChatEvent) error {
 	}
 	eventType := api.EventType(in.Event.Type)
 	e.schedulePromptedWork(id, eventType, body)
+	e.receipts.add(id, body, e.config.User)
 	sent, _ := body.(*api.MessageSent)
 	switch isEncrypted := e.device.Chat(id) != nil; {
 	case id == 0:
