@@ -18,6 +18,8 @@ var bodies = map[api.EventType]proto.Message{
 	api.EventType_EVENT_TYPE_MESSAGES_HIDDEN:  &api.MessagesHidden{},
 	api.EventType_EVENT_TYPE_REACTED:          &api.Reacted{},
 	api.EventType_EVENT_TYPE_MAILBOX_CHANGED:  &api.MailboxChanged{},
+	api.EventType_EVENT_TYPE_READ_MOVED:       &api.ReadMoved{},
+	api.EventType_EVENT_TYPE_DELIVERED_MOVED:  &api.DeliveredMoved{},
 }
 
 var numbers = func() map[protoreflect.FullName]uint32 {
