@@ -10498,8 +10498,11 @@ extension API {
         public var language: String
         /// From the message's PushContent. Omitted if previews are restricted.
         public var data: [PushData]
+        /// The message is end-to-end encrypted, and the device may replace `body` with its text. It is false if previews are
+        /// restricted, and for a message request, a disappearing message and a secret chat. APNs gets `mutable-content`.
+        public var decrypt: Bool
 
-        public init(type: String = "", tag: String = "", conversationId: UInt64 = 0, seq: UInt64 = 0, post: UInt64 = 0, title: String = "", body: String = "", badge: UInt64 = 0, silent: Bool = false, userId: String = "", callId: UInt64 = 0, video: Bool = false, expiresAt: Int64 = 0, language: String = "", data: [PushData] = []) {
+        public init(type: String = "", tag: String = "", conversationId: UInt64 = 0, seq: UInt64 = 0, post: UInt64 = 0, title: String = "", body: String = "", badge: UInt64 = 0, silent: Bool = false, userId: String = "", callId: UInt64 = 0, video: Bool = false, expiresAt: Int64 = 0, language: String = "", data: [PushData] = [], decrypt: Bool = false) {
             self.type = type
             self.tag = tag
             self.conversationId = conversationId
@@ -10515,6 +10518,7 @@ extension API {
             self.expiresAt = expiresAt
             self.language = language
             self.data = data
+            self.decrypt = decrypt
         }
 
         public init(from decoder: any Decoder) throws {
@@ -10534,6 +10538,7 @@ extension API {
             self.expiresAt = try json.decode("expires_at", 0)
             self.language = try json.decode("language", "")
             self.data = try json.decode("data", [])
+            self.decrypt = try json.decode("decrypt", false)
         }
 
         public func encode(to encoder: any Encoder) throws {
@@ -10553,6 +10558,7 @@ extension API {
             try json.encode("expires_at", self.expiresAt, unless: 0)
             try json.encode("language", self.language, unless: "")
             try json.encode("data", self.data, unless: [])
+            try json.encode("decrypt", self.decrypt, unless: false)
         }
     }
 
@@ -13984,7 +13990,7 @@ extension API {
     }
 
     /// Changes whenever the generated types do.
-    static let schemaVersion = "43cc0c93bdfa27bc"
+    static let schemaVersion = "301fbb1e319f91e4"
 
     static func traits(ofMethod name: String) -> MethodTraits? {
         switch name {
@@ -14239,6 +14245,7 @@ extension API {
         case "Keys.Publish": []
         case "Keys.Get": [.query]
         case "Keys.Claim": [.httpOnly]
+        case "Keys.PreviewToken": [.query]
         case "Mailbox.Send": [.httpOnly]
         case "Mailbox.Read": [.query]
         case "Mailbox.Ack": []

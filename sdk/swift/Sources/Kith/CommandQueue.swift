@@ -21,6 +21,8 @@ struct StoredCommand: Codable {
     /// The seq of a message that the server has acknowledged.
     var seq: UInt64?
     var error: KithError?
+    /// Whether the encryption engine has answered with `blocked`. It recognizes a retry at any age.
+    var wasBlocked: Bool?
 
     var isWaiting: Bool { error == nil && seq == nil }
 
@@ -312,9 +314,9 @@ final class CommandQueue {
         senders[chatId] = nil
     }
 
-    /// Waits until the engine's `revision` changes. A command that has never left the device does not expire.
+    /// Waits until the engine's `revision` changes. The command then never expires.
     private func waitUntilUnblocked(_ command: StoredCommand, revision: Int?, timeout: Duration) async throws {
-        if command.firstSentAt == nil { update(command.id) { $0.firstSentAt = nil } }
+        if command.wasBlocked != true { update(command.id) { $0.wasBlocked = true } }
         blockedChats.insert(command.chatId)
         defer { blockedChats.remove(command.chatId) }
         try await client.changes.wait(timeout: timeout) { client.engine?.revision != revision }
@@ -350,7 +352,8 @@ final class CommandQueue {
 
     private func send(_ id: String) async throws {
         guard let command = entry(id)?.command, let firstSentAt = command.firstSentAt else { return }
-        if client.options.now - firstSentAt > Self.retryWindowMillis && command.method != API.Receipts.markRead.name {
+        let canExpire = command.method != API.Receipts.markRead.name && command.wasBlocked != true
+        if canExpire && client.options.now - firstSentAt > Self.retryWindowMillis {
             throw KithError(.expired, "the request is too old to retry safely, and may have been sent")
         }
         try await client.plaintextGuard.check(command.method, chatId: command.chatId)

@@ -300,9 +300,9 @@ class Outbox internal constructor(private val client: KithClient) {
         senders.remove(chatId)
     }
 
-    /** Waits until the engine's [revision] changes, or for a backoff. A command that has never left the device does not expire. */
+    /** Waits until the engine's [revision] changes, or for a backoff. The command then never expires. */
     private suspend fun awaitUnblocked(command: StoredCommand, revision: Long?, backoff: Backoff) {
-        if (command.firstSentAt == 0L) update(command.id) { clearFirstSentAt() }
+        if (!command.blocked) update(command.id) { blocked = true }
         blockedChats += command.chatId
         try {
             withTimeoutOrNull(backoff.nextDelay()) { client.engine?.revision?.first { it != revision } }
@@ -333,7 +333,7 @@ class Outbox internal constructor(private val client: KithClient) {
     }
 
     private suspend fun send(command: StoredCommand) {
-        if (client.options.clock() - command.firstSentAt > RETRY_WINDOW_MILLIS && command.method != MARK_READ) {
+        if (client.options.clock() - command.firstSentAt > RETRY_WINDOW_MILLIS && command.method != MARK_READ && !command.blocked) {
             throw KithError(KithError.EXPIRED, "the request is too old to retry safely, and may have been sent")
         }
         client.guard.check(command.method, command.chatId)

@@ -1469,6 +1469,11 @@ public final class Api {
     public static Method<ClaimKeysRequest, ClaimKeysResponse> claim() {
       return new Method<>("Keys.Claim", ClaimKeysRequest.getDefaultInstance(), ClaimKeysResponse.getDefaultInstance(), Method.HTTPOnly, 0, 0);
     }
+
+    /** Keys.PreviewToken returns a token with which a notification extension decrypts the calling device's messages. Over HTTP, it can call Mailbox.Read, Keys.Get, and Messages.History in encrypted conversations. It lasts 30 days, or until the device signs out or its address changes, so fetch one each time the app starts. It fails with `address_not_found` until the device has published its keys. */
+    public static Method<PreviewTokenRequest, PreviewTokenResponse> previewToken() {
+      return new Method<>("Keys.PreviewToken", PreviewTokenRequest.getDefaultInstance(), PreviewTokenResponse.getDefaultInstance(), Method.Query, 0, 0);
+    }
   }
 
   /** Mailbox delivers encrypted envelopes to individual devices, in order and at least once. It carries secret chats, and the keys of encrypted conversations. The server does not store who sent an envelope. */
