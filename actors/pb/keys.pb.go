@@ -779,6 +779,267 @@ func (x *LookupKeysRequest) GetUserId() string {
 	return ""
 }
 
+type PreviewTokenRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewTokenRequest) Reset() {
+	*x = PreviewTokenRequest{}
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewTokenRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewTokenRequest) ProtoMessage() {}
+
+func (x *PreviewTokenRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewTokenRequest.ProtoReflect.Descriptor instead.
+func (*PreviewTokenRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{13}
+}
+
+type PreviewTokenResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	ExpiresAt     int64                  `protobuf:"varint,2,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // Unix milliseconds.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewTokenResponse) Reset() {
+	*x = PreviewTokenResponse{}
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewTokenResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewTokenResponse) ProtoMessage() {}
+
+func (x *PreviewTokenResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewTokenResponse.ProtoReflect.Descriptor instead.
+func (*PreviewTokenResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *PreviewTokenResponse) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *PreviewTokenResponse) GetExpiresAt() int64 {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return 0
+}
+
+// A PreviewGrant is the content of a preview token.
+type PreviewGrant struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        uint32                 `protobuf:"varint,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	UserId        string                 `protobuf:"bytes,2,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	DeviceId      string                 `protobuf:"bytes,3,opt,name=device_id,json=deviceId,proto3" json:"device_id,omitempty"`
+	ExpiresAt     int64                  `protobuf:"varint,4,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	Mac           []byte                 `protobuf:"bytes,5,opt,name=mac,proto3" json:"mac,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewGrant) Reset() {
+	*x = PreviewGrant{}
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewGrant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewGrant) ProtoMessage() {}
+
+func (x *PreviewGrant) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewGrant.ProtoReflect.Descriptor instead.
+func (*PreviewGrant) Descriptor() ([]byte, []int) {
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *PreviewGrant) GetTenant() uint32 {
+	if x != nil {
+		return x.Tenant
+	}
+	return 0
+}
+
+func (x *PreviewGrant) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *PreviewGrant) GetDeviceId() string {
+	if x != nil {
+		return x.DeviceId
+	}
+	return ""
+}
+
+func (x *PreviewGrant) GetExpiresAt() int64 {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return 0
+}
+
+func (x *PreviewGrant) GetMac() []byte {
+	if x != nil {
+		return x.Mac
+	}
+	return nil
+}
+
+type CheckPreviewTokenRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ExpiresAt     int64                  `protobuf:"varint,1,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	Mac           []byte                 `protobuf:"bytes,2,opt,name=mac,proto3" json:"mac,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckPreviewTokenRequest) Reset() {
+	*x = CheckPreviewTokenRequest{}
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckPreviewTokenRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckPreviewTokenRequest) ProtoMessage() {}
+
+func (x *CheckPreviewTokenRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckPreviewTokenRequest.ProtoReflect.Descriptor instead.
+func (*CheckPreviewTokenRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *CheckPreviewTokenRequest) GetExpiresAt() int64 {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return 0
+}
+
+func (x *CheckPreviewTokenRequest) GetMac() []byte {
+	if x != nil {
+		return x.Mac
+	}
+	return nil
+}
+
+type CheckPreviewTokenResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Valid         bool                   `protobuf:"varint,1,opt,name=valid,proto3" json:"valid,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckPreviewTokenResponse) Reset() {
+	*x = CheckPreviewTokenResponse{}
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckPreviewTokenResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckPreviewTokenResponse) ProtoMessage() {}
+
+func (x *CheckPreviewTokenResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckPreviewTokenResponse.ProtoReflect.Descriptor instead.
+func (*CheckPreviewTokenResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *CheckPreviewTokenResponse) GetValid() bool {
+	if x != nil {
+		return x.Valid
+	}
+	return false
+}
+
 type ClaimKeysRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Devices       []*DeviceAddress       `protobuf:"bytes,1,rep,name=devices,proto3" json:"devices,omitempty"`
@@ -788,7 +1049,7 @@ type ClaimKeysRequest struct {
 
 func (x *ClaimKeysRequest) Reset() {
 	*x = ClaimKeysRequest{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[13]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -800,7 +1061,7 @@ func (x *ClaimKeysRequest) String() string {
 func (*ClaimKeysRequest) ProtoMessage() {}
 
 func (x *ClaimKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[13]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -813,7 +1074,7 @@ func (x *ClaimKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimKeysRequest.ProtoReflect.Descriptor instead.
 func (*ClaimKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{13}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ClaimKeysRequest) GetDevices() []*DeviceAddress {
@@ -832,7 +1093,7 @@ type ClaimKeysResponse struct {
 
 func (x *ClaimKeysResponse) Reset() {
 	*x = ClaimKeysResponse{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[14]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -844,7 +1105,7 @@ func (x *ClaimKeysResponse) String() string {
 func (*ClaimKeysResponse) ProtoMessage() {}
 
 func (x *ClaimKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[14]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -857,7 +1118,7 @@ func (x *ClaimKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimKeysResponse.ProtoReflect.Descriptor instead.
 func (*ClaimKeysResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{14}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ClaimKeysResponse) GetKeys() []*ClaimedKey {
@@ -878,7 +1139,7 @@ type ClaimedKey struct {
 
 func (x *ClaimedKey) Reset() {
 	*x = ClaimedKey{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[15]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +1151,7 @@ func (x *ClaimedKey) String() string {
 func (*ClaimedKey) ProtoMessage() {}
 
 func (x *ClaimedKey) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[15]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +1164,7 @@ func (x *ClaimedKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimedKey.ProtoReflect.Descriptor instead.
 func (*ClaimedKey) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{15}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ClaimedKey) GetUserId() string {
@@ -938,7 +1199,7 @@ type TakeKeysRequest struct {
 
 func (x *TakeKeysRequest) Reset() {
 	*x = TakeKeysRequest{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[16]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -950,7 +1211,7 @@ func (x *TakeKeysRequest) String() string {
 func (*TakeKeysRequest) ProtoMessage() {}
 
 func (x *TakeKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[16]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -963,7 +1224,7 @@ func (x *TakeKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeKeysRequest.ProtoReflect.Descriptor instead.
 func (*TakeKeysRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{16}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TakeKeysRequest) GetUserId() string {
@@ -996,7 +1257,7 @@ type TakeKeysResponse struct {
 
 func (x *TakeKeysResponse) Reset() {
 	*x = TakeKeysResponse{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[17]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1008,7 +1269,7 @@ func (x *TakeKeysResponse) String() string {
 func (*TakeKeysResponse) ProtoMessage() {}
 
 func (x *TakeKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[17]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1021,7 +1282,7 @@ func (x *TakeKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeKeysResponse.ProtoReflect.Descriptor instead.
 func (*TakeKeysResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{17}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TakeKeysResponse) GetKeys() []*ClaimedKey {
@@ -1040,7 +1301,7 @@ type ExpireAddressRequest struct {
 
 func (x *ExpireAddressRequest) Reset() {
 	*x = ExpireAddressRequest{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[18]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1052,7 +1313,7 @@ func (x *ExpireAddressRequest) String() string {
 func (*ExpireAddressRequest) ProtoMessage() {}
 
 func (x *ExpireAddressRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[18]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,7 +1326,7 @@ func (x *ExpireAddressRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireAddressRequest.ProtoReflect.Descriptor instead.
 func (*ExpireAddressRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{18}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ExpireAddressRequest) GetAddress() string {
@@ -1083,7 +1344,7 @@ type ExpireAddressResponse struct {
 
 func (x *ExpireAddressResponse) Reset() {
 	*x = ExpireAddressResponse{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[19]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1095,7 +1356,7 @@ func (x *ExpireAddressResponse) String() string {
 func (*ExpireAddressResponse) ProtoMessage() {}
 
 func (x *ExpireAddressResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[19]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1108,7 +1369,7 @@ func (x *ExpireAddressResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireAddressResponse.ProtoReflect.Descriptor instead.
 func (*ExpireAddressResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{19}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{24}
 }
 
 type AnnounceAddressesRequest struct {
@@ -1120,7 +1381,7 @@ type AnnounceAddressesRequest struct {
 
 func (x *AnnounceAddressesRequest) Reset() {
 	*x = AnnounceAddressesRequest{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[20]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1132,7 +1393,7 @@ func (x *AnnounceAddressesRequest) String() string {
 func (*AnnounceAddressesRequest) ProtoMessage() {}
 
 func (x *AnnounceAddressesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[20]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1145,7 +1406,7 @@ func (x *AnnounceAddressesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceAddressesRequest.ProtoReflect.Descriptor instead.
 func (*AnnounceAddressesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{20}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AnnounceAddressesRequest) GetAfter() uint64 {
@@ -1163,7 +1424,7 @@ type AnnounceAddressesResponse struct {
 
 func (x *AnnounceAddressesResponse) Reset() {
 	*x = AnnounceAddressesResponse{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[21]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1175,7 +1436,7 @@ func (x *AnnounceAddressesResponse) String() string {
 func (*AnnounceAddressesResponse) ProtoMessage() {}
 
 func (x *AnnounceAddressesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[21]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1188,7 +1449,7 @@ func (x *AnnounceAddressesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceAddressesResponse.ProtoReflect.Descriptor instead.
 func (*AnnounceAddressesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{26}
 }
 
 // An OutgoingEnvelope is encrypted data for one device.
@@ -1208,7 +1469,7 @@ type OutgoingEnvelope struct {
 
 func (x *OutgoingEnvelope) Reset() {
 	*x = OutgoingEnvelope{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[22]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1220,7 +1481,7 @@ func (x *OutgoingEnvelope) String() string {
 func (*OutgoingEnvelope) ProtoMessage() {}
 
 func (x *OutgoingEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[22]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1233,7 +1494,7 @@ func (x *OutgoingEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutgoingEnvelope.ProtoReflect.Descriptor instead.
 func (*OutgoingEnvelope) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *OutgoingEnvelope) GetUserId() string {
@@ -1290,7 +1551,7 @@ type SendEnvelopesRequest struct {
 
 func (x *SendEnvelopesRequest) Reset() {
 	*x = SendEnvelopesRequest{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[23]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1302,7 +1563,7 @@ func (x *SendEnvelopesRequest) String() string {
 func (*SendEnvelopesRequest) ProtoMessage() {}
 
 func (x *SendEnvelopesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[23]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1315,7 +1576,7 @@ func (x *SendEnvelopesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendEnvelopesRequest.ProtoReflect.Descriptor instead.
 func (*SendEnvelopesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SendEnvelopesRequest) GetEnvelopes() []*OutgoingEnvelope {
@@ -1345,7 +1606,7 @@ type SendEnvelopesResponse struct {
 
 func (x *SendEnvelopesResponse) Reset() {
 	*x = SendEnvelopesResponse{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[24]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1618,7 @@ func (x *SendEnvelopesResponse) String() string {
 func (*SendEnvelopesResponse) ProtoMessage() {}
 
 func (x *SendEnvelopesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[24]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1631,7 @@ func (x *SendEnvelopesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendEnvelopesResponse.ProtoReflect.Descriptor instead.
 func (*SendEnvelopesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SendEnvelopesResponse) GetMissing() []*DeviceAddress {
@@ -1407,7 +1668,7 @@ type DeliverEnvelopesRequest struct {
 
 func (x *DeliverEnvelopesRequest) Reset() {
 	*x = DeliverEnvelopesRequest{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[25]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1419,7 +1680,7 @@ func (x *DeliverEnvelopesRequest) String() string {
 func (*DeliverEnvelopesRequest) ProtoMessage() {}
 
 func (x *DeliverEnvelopesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[25]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1432,7 +1693,7 @@ func (x *DeliverEnvelopesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverEnvelopesRequest.ProtoReflect.Descriptor instead.
 func (*DeliverEnvelopesRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DeliverEnvelopesRequest) GetUserId() string {
@@ -1482,7 +1743,7 @@ type DeliverEnvelopesResponse struct {
 
 func (x *DeliverEnvelopesResponse) Reset() {
 	*x = DeliverEnvelopesResponse{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[26]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1494,7 +1755,7 @@ func (x *DeliverEnvelopesResponse) String() string {
 func (*DeliverEnvelopesResponse) ProtoMessage() {}
 
 func (x *DeliverEnvelopesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[26]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1507,7 +1768,7 @@ func (x *DeliverEnvelopesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverEnvelopesResponse.ProtoReflect.Descriptor instead.
 func (*DeliverEnvelopesResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{26}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeliverEnvelopesResponse) GetMissing() []string {
@@ -1547,7 +1808,7 @@ type ReadMailboxRequest struct {
 
 func (x *ReadMailboxRequest) Reset() {
 	*x = ReadMailboxRequest{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[27]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1820,7 @@ func (x *ReadMailboxRequest) String() string {
 func (*ReadMailboxRequest) ProtoMessage() {}
 
 func (x *ReadMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[27]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1833,7 @@ func (x *ReadMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMailboxRequest.ProtoReflect.Descriptor instead.
 func (*ReadMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{27}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReadMailboxRequest) GetAddress() string {
@@ -1594,7 +1855,7 @@ type ReadMailboxResponse struct {
 
 func (x *ReadMailboxResponse) Reset() {
 	*x = ReadMailboxResponse{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[28]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1867,7 @@ func (x *ReadMailboxResponse) String() string {
 func (*ReadMailboxResponse) ProtoMessage() {}
 
 func (x *ReadMailboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[28]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1880,7 @@ func (x *ReadMailboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMailboxResponse.ProtoReflect.Descriptor instead.
 func (*ReadMailboxResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{28}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReadMailboxResponse) GetEnvelopes() []*ReadMailboxResponse_Item {
@@ -1660,7 +1921,7 @@ type AckMailboxRequest struct {
 
 func (x *AckMailboxRequest) Reset() {
 	*x = AckMailboxRequest{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[29]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1672,7 +1933,7 @@ func (x *AckMailboxRequest) String() string {
 func (*AckMailboxRequest) ProtoMessage() {}
 
 func (x *AckMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[29]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1685,7 +1946,7 @@ func (x *AckMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AckMailboxRequest.ProtoReflect.Descriptor instead.
 func (*AckMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{29}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AckMailboxRequest) GetAddress() string {
@@ -1710,7 +1971,7 @@ type AckMailboxResponse struct {
 
 func (x *AckMailboxResponse) Reset() {
 	*x = AckMailboxResponse{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[30]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1722,7 +1983,7 @@ func (x *AckMailboxResponse) String() string {
 func (*AckMailboxResponse) ProtoMessage() {}
 
 func (x *AckMailboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[30]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1735,7 +1996,7 @@ func (x *AckMailboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AckMailboxResponse.ProtoReflect.Descriptor instead.
 func (*AckMailboxResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{30}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{35}
 }
 
 type MailboxPassRequest struct {
@@ -1748,7 +2009,7 @@ type MailboxPassRequest struct {
 
 func (x *MailboxPassRequest) Reset() {
 	*x = MailboxPassRequest{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[31]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1760,7 +2021,7 @@ func (x *MailboxPassRequest) String() string {
 func (*MailboxPassRequest) ProtoMessage() {}
 
 func (x *MailboxPassRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[31]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1773,7 +2034,7 @@ func (x *MailboxPassRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxPassRequest.ProtoReflect.Descriptor instead.
 func (*MailboxPassRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{31}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *MailboxPassRequest) GetAddress() string {
@@ -1799,7 +2060,7 @@ type MailboxPassResponse struct {
 
 func (x *MailboxPassResponse) Reset() {
 	*x = MailboxPassResponse{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[32]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1811,7 +2072,7 @@ func (x *MailboxPassResponse) String() string {
 func (*MailboxPassResponse) ProtoMessage() {}
 
 func (x *MailboxPassResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[32]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1824,7 +2085,7 @@ func (x *MailboxPassResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxPassResponse.ProtoReflect.Descriptor instead.
 func (*MailboxPassResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *MailboxPassResponse) GetPass() []byte {
@@ -1843,7 +2104,7 @@ type KeysChanged struct {
 
 func (x *KeysChanged) Reset() {
 	*x = KeysChanged{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[33]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +2116,7 @@ func (x *KeysChanged) String() string {
 func (*KeysChanged) ProtoMessage() {}
 
 func (x *KeysChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[33]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +2129,7 @@ func (x *KeysChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeysChanged.ProtoReflect.Descriptor instead.
 func (*KeysChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{38}
 }
 
 // MailboxChanged is sent to a user's devices when a mailbox receives an envelope, or runs low on one-time
@@ -1882,7 +2143,7 @@ type MailboxChanged struct {
 
 func (x *MailboxChanged) Reset() {
 	*x = MailboxChanged{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[34]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1894,7 +2155,7 @@ func (x *MailboxChanged) String() string {
 func (*MailboxChanged) ProtoMessage() {}
 
 func (x *MailboxChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[34]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1907,7 +2168,7 @@ func (x *MailboxChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxChanged.ProtoReflect.Descriptor instead.
 func (*MailboxChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{34}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *MailboxChanged) GetAddress() string {
@@ -1930,7 +2191,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[35]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1942,7 +2203,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[35]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1955,7 +2216,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{35}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Identity) GetMasterKey() string {
@@ -2005,7 +2266,7 @@ type DeviceKeys struct {
 
 func (x *DeviceKeys) Reset() {
 	*x = DeviceKeys{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[36]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2017,7 +2278,7 @@ func (x *DeviceKeys) String() string {
 func (*DeviceKeys) ProtoMessage() {}
 
 func (x *DeviceKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[36]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2030,7 +2291,7 @@ func (x *DeviceKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceKeys.ProtoReflect.Descriptor instead.
 func (*DeviceKeys) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DeviceKeys) GetDeviceId() string {
@@ -2099,7 +2360,7 @@ type OneTimeKey struct {
 
 func (x *OneTimeKey) Reset() {
 	*x = OneTimeKey{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[37]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2111,7 +2372,7 @@ func (x *OneTimeKey) String() string {
 func (*OneTimeKey) ProtoMessage() {}
 
 func (x *OneTimeKey) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[37]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2124,7 +2385,7 @@ func (x *OneTimeKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OneTimeKey.ProtoReflect.Descriptor instead.
 func (*OneTimeKey) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *OneTimeKey) GetKey() *Prekey {
@@ -2148,7 +2409,7 @@ type MailboxState struct {
 
 func (x *MailboxState) Reset() {
 	*x = MailboxState{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[38]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2421,7 @@ func (x *MailboxState) String() string {
 func (*MailboxState) ProtoMessage() {}
 
 func (x *MailboxState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[38]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2434,7 @@ func (x *MailboxState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxState.ProtoReflect.Descriptor instead.
 func (*MailboxState) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{38}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *MailboxState) GetLast() uint64 {
@@ -2219,7 +2480,7 @@ type Envelope struct {
 
 func (x *Envelope) Reset() {
 	*x = Envelope{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[39]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2231,7 +2492,7 @@ func (x *Envelope) String() string {
 func (*Envelope) ProtoMessage() {}
 
 func (x *Envelope) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[39]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2244,7 +2505,7 @@ func (x *Envelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Envelope.ProtoReflect.Descriptor instead.
 func (*Envelope) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{39}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Envelope) GetBody() []byte {
@@ -2298,7 +2559,7 @@ type EncryptedDialog struct {
 
 func (x *EncryptedDialog) Reset() {
 	*x = EncryptedDialog{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[40]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2310,7 +2571,7 @@ func (x *EncryptedDialog) String() string {
 func (*EncryptedDialog) ProtoMessage() {}
 
 func (x *EncryptedDialog) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[40]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2323,7 +2584,7 @@ func (x *EncryptedDialog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EncryptedDialog.ProtoReflect.Descriptor instead.
 func (*EncryptedDialog) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{45}
 }
 
 type UserKeys_Device struct {
@@ -2336,7 +2597,7 @@ type UserKeys_Device struct {
 
 func (x *UserKeys_Device) Reset() {
 	*x = UserKeys_Device{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[41]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2348,7 +2609,7 @@ func (x *UserKeys_Device) String() string {
 func (*UserKeys_Device) ProtoMessage() {}
 
 func (x *UserKeys_Device) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[41]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2399,7 +2660,7 @@ type ReadMailboxResponse_Item struct {
 
 func (x *ReadMailboxResponse_Item) Reset() {
 	*x = ReadMailboxResponse_Item{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[42]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2411,7 +2672,7 @@ func (x *ReadMailboxResponse_Item) String() string {
 func (*ReadMailboxResponse_Item) ProtoMessage() {}
 
 func (x *ReadMailboxResponse_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[42]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2424,7 +2685,7 @@ func (x *ReadMailboxResponse_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMailboxResponse_Item.ProtoReflect.Descriptor instead.
 func (*ReadMailboxResponse_Item) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{28, 0}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{33, 0}
 }
 
 func (x *ReadMailboxResponse_Item) GetNumber() uint64 {
@@ -2480,7 +2741,7 @@ type MailboxState_Share struct {
 
 func (x *MailboxState_Share) Reset() {
 	*x = MailboxState_Share{}
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[43]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2492,7 +2753,7 @@ func (x *MailboxState_Share) String() string {
 func (*MailboxState_Share) ProtoMessage() {}
 
 func (x *MailboxState_Share) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[43]
+	mi := &file_actors_feature_e2ee_keys_keys_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2505,7 +2766,7 @@ func (x *MailboxState_Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxState_Share.ProtoReflect.Descriptor instead.
 func (*MailboxState_Share) Descriptor() ([]byte, []int) {
-	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{38, 0}
+	return file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP(), []int{43, 0}
 }
 
 func (x *MailboxState_Share) GetTag() uint32 {
@@ -2583,7 +2844,25 @@ const file_actors_feature_e2ee_keys_keys_proto_rawDesc = "" +
 	"\x0fGetKeysResponse\x12'\n" +
 	"\x05users\x18\x01 \x03(\v2\x11.kith.v1.UserKeysR\x05users\",\n" +
 	"\x11LookupKeysRequest\x12\x17\n" +
-	"\auser_id\x18\x01 \x01(\tR\x06userId\"D\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\"\x15\n" +
+	"\x13PreviewTokenRequest\"K\n" +
+	"\x14PreviewTokenResponse\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\tR\x05token\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x02 \x01(\x03R\texpiresAt\"\x8d\x01\n" +
+	"\fPreviewGrant\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\rR\x06tenant\x12\x17\n" +
+	"\auser_id\x18\x02 \x01(\tR\x06userId\x12\x1b\n" +
+	"\tdevice_id\x18\x03 \x01(\tR\bdeviceId\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x04 \x01(\x03R\texpiresAt\x12\x10\n" +
+	"\x03mac\x18\x05 \x01(\fR\x03mac\"K\n" +
+	"\x18CheckPreviewTokenRequest\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x01 \x01(\x03R\texpiresAt\x12\x10\n" +
+	"\x03mac\x18\x02 \x01(\fR\x03mac\"1\n" +
+	"\x19CheckPreviewTokenResponse\x12\x14\n" +
+	"\x05valid\x18\x01 \x01(\bR\x05valid\"D\n" +
 	"\x10ClaimKeysRequest\x120\n" +
 	"\adevices\x18\x01 \x03(\v2\x16.kith.v1.DeviceAddressR\adevices\"<\n" +
 	"\x11ClaimKeysResponse\x12'\n" +
@@ -2693,13 +2972,15 @@ const file_actors_feature_e2ee_keys_keys_proto_rawDesc = "" +
 	"\tpass_only\x18\x04 \x01(\bR\bpassOnly\x12\x18\n" +
 	"\ablocked\x18\x05 \x01(\bR\ablocked\x12\x18\n" +
 	"\alimited\x18\x06 \x01(\bR\alimited:Q\x9a\xb5\x18M\b\xc4\x06\x1a-to deliver encrypted messages to your devices0\x01@\x01J\x02\b\x06R\aaddressR\x06numberX\x01\"T\n" +
-	"\x0fEncryptedDialog:A\x9a\xb5\x18=\b\xc5\x06\x1a/to let others encrypt messages for your devices0\x01@\x01J\x01\x04X\x012\xf4\x05\n" +
+	"\x0fEncryptedDialog:A\x9a\xb5\x18=\b\xc5\x06\x1a/to let others encrypt messages for your devices0\x01@\x01J\x01\x04X\x012\xb9\a\n" +
 	"\x04Keys\x12L\n" +
 	"\x06Status\x12\x19.kith.v1.KeyStatusRequest\x1a\x1a.kith.v1.KeyStatusResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12R\n" +
 	"\vSetIdentity\x12\x1b.kith.v1.SetIdentityRequest\x1a\x1c.kith.v1.SetIdentityResponse\"\b\x8a\xb5\x18\x04\b\x01@\x01\x12Q\n" +
 	"\aPublish\x12\x1b.kith.v1.PublishKeysRequest\x1a\x1c.kith.v1.PublishKeysResponse\"\v\x8a\xb5\x18\a\b\x01@\x01\x88\x01\x01\x12I\n" +
 	"\x03Get\x12\x17.kith.v1.GetKeysRequest\x1a\x18.kith.v1.GetKeysResponse\"\x0f\x8a\xb5\x18\b\b\x01@\x01\x80\x01\x80\x04\x90\x02\x01\x12H\n" +
-	"\x05Claim\x12\x19.kith.v1.ClaimKeysRequest\x1a\x1a.kith.v1.ClaimKeysResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12O\n" +
+	"\x05Claim\x12\x19.kith.v1.ClaimKeysRequest\x1a\x1a.kith.v1.ClaimKeysResponse\"\b\x8a\xb5\x18\x04@\x01`\x01\x12X\n" +
+	"\fPreviewToken\x12\x1c.kith.v1.PreviewTokenRequest\x1a\x1d.kith.v1.PreviewTokenResponse\"\v\x8a\xb5\x18\x04\b\x01@\x02\x90\x02\x01\x12i\n" +
+	"\x11CheckPreviewToken\x12!.kith.v1.CheckPreviewTokenRequest\x1a\".kith.v1.CheckPreviewTokenResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x02\x90\x02\x01\x12O\n" +
 	"\x06Lookup\x12\x1a.kith.v1.LookupKeysRequest\x1a\x11.kith.v1.UserKeys\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12U\n" +
 	"\x04Take\x12\x18.kith.v1.TakeKeysRequest\x1a\x19.kith.v1.TakeKeysResponse\"\x18\x8a\xb5\x18\x14\b\x01\x12\auser_id(\x010\x01@\x01\x88\x01\x01\x12U\n" +
 	"\x06Expire\x12\x1d.kith.v1.ExpireAddressRequest\x1a\x1e.kith.v1.ExpireAddressResponse\"\f\x8a\xb5\x18\b\b\x01(\x010\x01@\x01\x12c\n" +
@@ -2735,7 +3016,7 @@ func file_actors_feature_e2ee_keys_keys_proto_rawDescGZIP() []byte {
 	return file_actors_feature_e2ee_keys_keys_proto_rawDescData
 }
 
-var file_actors_feature_e2ee_keys_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_actors_feature_e2ee_keys_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_actors_feature_e2ee_keys_keys_proto_goTypes = []any{
 	(*DeviceAddress)(nil),             // 0: kith.v1.DeviceAddress
 	(*Prekey)(nil),                    // 1: kith.v1.Prekey
@@ -2750,88 +3031,97 @@ var file_actors_feature_e2ee_keys_keys_proto_goTypes = []any{
 	(*GetKeysRequest)(nil),            // 10: kith.v1.GetKeysRequest
 	(*GetKeysResponse)(nil),           // 11: kith.v1.GetKeysResponse
 	(*LookupKeysRequest)(nil),         // 12: kith.v1.LookupKeysRequest
-	(*ClaimKeysRequest)(nil),          // 13: kith.v1.ClaimKeysRequest
-	(*ClaimKeysResponse)(nil),         // 14: kith.v1.ClaimKeysResponse
-	(*ClaimedKey)(nil),                // 15: kith.v1.ClaimedKey
-	(*TakeKeysRequest)(nil),           // 16: kith.v1.TakeKeysRequest
-	(*TakeKeysResponse)(nil),          // 17: kith.v1.TakeKeysResponse
-	(*ExpireAddressRequest)(nil),      // 18: kith.v1.ExpireAddressRequest
-	(*ExpireAddressResponse)(nil),     // 19: kith.v1.ExpireAddressResponse
-	(*AnnounceAddressesRequest)(nil),  // 20: kith.v1.AnnounceAddressesRequest
-	(*AnnounceAddressesResponse)(nil), // 21: kith.v1.AnnounceAddressesResponse
-	(*OutgoingEnvelope)(nil),          // 22: kith.v1.OutgoingEnvelope
-	(*SendEnvelopesRequest)(nil),      // 23: kith.v1.SendEnvelopesRequest
-	(*SendEnvelopesResponse)(nil),     // 24: kith.v1.SendEnvelopesResponse
-	(*DeliverEnvelopesRequest)(nil),   // 25: kith.v1.DeliverEnvelopesRequest
-	(*DeliverEnvelopesResponse)(nil),  // 26: kith.v1.DeliverEnvelopesResponse
-	(*ReadMailboxRequest)(nil),        // 27: kith.v1.ReadMailboxRequest
-	(*ReadMailboxResponse)(nil),       // 28: kith.v1.ReadMailboxResponse
-	(*AckMailboxRequest)(nil),         // 29: kith.v1.AckMailboxRequest
-	(*AckMailboxResponse)(nil),        // 30: kith.v1.AckMailboxResponse
-	(*MailboxPassRequest)(nil),        // 31: kith.v1.MailboxPassRequest
-	(*MailboxPassResponse)(nil),       // 32: kith.v1.MailboxPassResponse
-	(*KeysChanged)(nil),               // 33: kith.v1.KeysChanged
-	(*MailboxChanged)(nil),            // 34: kith.v1.MailboxChanged
-	(*Identity)(nil),                  // 35: kith.v1.Identity
-	(*DeviceKeys)(nil),                // 36: kith.v1.DeviceKeys
-	(*OneTimeKey)(nil),                // 37: kith.v1.OneTimeKey
-	(*MailboxState)(nil),              // 38: kith.v1.MailboxState
-	(*Envelope)(nil),                  // 39: kith.v1.Envelope
-	(*EncryptedDialog)(nil),           // 40: kith.v1.EncryptedDialog
-	(*UserKeys_Device)(nil),           // 41: kith.v1.UserKeys.Device
-	(*ReadMailboxResponse_Item)(nil),  // 42: kith.v1.ReadMailboxResponse.Item
-	(*MailboxState_Share)(nil),        // 43: kith.v1.MailboxState.Share
+	(*PreviewTokenRequest)(nil),       // 13: kith.v1.PreviewTokenRequest
+	(*PreviewTokenResponse)(nil),      // 14: kith.v1.PreviewTokenResponse
+	(*PreviewGrant)(nil),              // 15: kith.v1.PreviewGrant
+	(*CheckPreviewTokenRequest)(nil),  // 16: kith.v1.CheckPreviewTokenRequest
+	(*CheckPreviewTokenResponse)(nil), // 17: kith.v1.CheckPreviewTokenResponse
+	(*ClaimKeysRequest)(nil),          // 18: kith.v1.ClaimKeysRequest
+	(*ClaimKeysResponse)(nil),         // 19: kith.v1.ClaimKeysResponse
+	(*ClaimedKey)(nil),                // 20: kith.v1.ClaimedKey
+	(*TakeKeysRequest)(nil),           // 21: kith.v1.TakeKeysRequest
+	(*TakeKeysResponse)(nil),          // 22: kith.v1.TakeKeysResponse
+	(*ExpireAddressRequest)(nil),      // 23: kith.v1.ExpireAddressRequest
+	(*ExpireAddressResponse)(nil),     // 24: kith.v1.ExpireAddressResponse
+	(*AnnounceAddressesRequest)(nil),  // 25: kith.v1.AnnounceAddressesRequest
+	(*AnnounceAddressesResponse)(nil), // 26: kith.v1.AnnounceAddressesResponse
+	(*OutgoingEnvelope)(nil),          // 27: kith.v1.OutgoingEnvelope
+	(*SendEnvelopesRequest)(nil),      // 28: kith.v1.SendEnvelopesRequest
+	(*SendEnvelopesResponse)(nil),     // 29: kith.v1.SendEnvelopesResponse
+	(*DeliverEnvelopesRequest)(nil),   // 30: kith.v1.DeliverEnvelopesRequest
+	(*DeliverEnvelopesResponse)(nil),  // 31: kith.v1.DeliverEnvelopesResponse
+	(*ReadMailboxRequest)(nil),        // 32: kith.v1.ReadMailboxRequest
+	(*ReadMailboxResponse)(nil),       // 33: kith.v1.ReadMailboxResponse
+	(*AckMailboxRequest)(nil),         // 34: kith.v1.AckMailboxRequest
+	(*AckMailboxResponse)(nil),        // 35: kith.v1.AckMailboxResponse
+	(*MailboxPassRequest)(nil),        // 36: kith.v1.MailboxPassRequest
+	(*MailboxPassResponse)(nil),       // 37: kith.v1.MailboxPassResponse
+	(*KeysChanged)(nil),               // 38: kith.v1.KeysChanged
+	(*MailboxChanged)(nil),            // 39: kith.v1.MailboxChanged
+	(*Identity)(nil),                  // 40: kith.v1.Identity
+	(*DeviceKeys)(nil),                // 41: kith.v1.DeviceKeys
+	(*OneTimeKey)(nil),                // 42: kith.v1.OneTimeKey
+	(*MailboxState)(nil),              // 43: kith.v1.MailboxState
+	(*Envelope)(nil),                  // 44: kith.v1.Envelope
+	(*EncryptedDialog)(nil),           // 45: kith.v1.EncryptedDialog
+	(*UserKeys_Device)(nil),           // 46: kith.v1.UserKeys.Device
+	(*ReadMailboxResponse_Item)(nil),  // 47: kith.v1.ReadMailboxResponse.Item
+	(*MailboxState_Share)(nil),        // 48: kith.v1.MailboxState.Share
 }
 var file_actors_feature_e2ee_keys_keys_proto_depIdxs = []int32{
-	41, // 0: kith.v1.UserKeys.devices:type_name -> kith.v1.UserKeys.Device
+	46, // 0: kith.v1.UserKeys.devices:type_name -> kith.v1.UserKeys.Device
 	2,  // 1: kith.v1.KeyStatusResponse.keys:type_name -> kith.v1.UserKeys
 	1,  // 2: kith.v1.PublishKeysRequest.one_time_keys:type_name -> kith.v1.Prekey
 	1,  // 3: kith.v1.PublishKeysRequest.fallback_key:type_name -> kith.v1.Prekey
 	8,  // 4: kith.v1.PublishKeysRequest.muted:type_name -> kith.v1.MutedChat
 	2,  // 5: kith.v1.GetKeysResponse.users:type_name -> kith.v1.UserKeys
 	0,  // 6: kith.v1.ClaimKeysRequest.devices:type_name -> kith.v1.DeviceAddress
-	15, // 7: kith.v1.ClaimKeysResponse.keys:type_name -> kith.v1.ClaimedKey
+	20, // 7: kith.v1.ClaimKeysResponse.keys:type_name -> kith.v1.ClaimedKey
 	1,  // 8: kith.v1.ClaimedKey.key:type_name -> kith.v1.Prekey
-	15, // 9: kith.v1.TakeKeysResponse.keys:type_name -> kith.v1.ClaimedKey
-	22, // 10: kith.v1.SendEnvelopesRequest.envelopes:type_name -> kith.v1.OutgoingEnvelope
+	20, // 9: kith.v1.TakeKeysResponse.keys:type_name -> kith.v1.ClaimedKey
+	27, // 10: kith.v1.SendEnvelopesRequest.envelopes:type_name -> kith.v1.OutgoingEnvelope
 	0,  // 11: kith.v1.SendEnvelopesResponse.missing:type_name -> kith.v1.DeviceAddress
 	0,  // 12: kith.v1.SendEnvelopesResponse.full:type_name -> kith.v1.DeviceAddress
-	22, // 13: kith.v1.DeliverEnvelopesRequest.envelopes:type_name -> kith.v1.OutgoingEnvelope
-	42, // 14: kith.v1.ReadMailboxResponse.envelopes:type_name -> kith.v1.ReadMailboxResponse.Item
+	27, // 13: kith.v1.DeliverEnvelopesRequest.envelopes:type_name -> kith.v1.OutgoingEnvelope
+	47, // 14: kith.v1.ReadMailboxResponse.envelopes:type_name -> kith.v1.ReadMailboxResponse.Item
 	1,  // 15: kith.v1.DeviceKeys.fallback_key:type_name -> kith.v1.Prekey
 	8,  // 16: kith.v1.DeviceKeys.muted:type_name -> kith.v1.MutedChat
 	1,  // 17: kith.v1.OneTimeKey.key:type_name -> kith.v1.Prekey
-	43, // 18: kith.v1.MailboxState.shares:type_name -> kith.v1.MailboxState.Share
+	48, // 18: kith.v1.MailboxState.shares:type_name -> kith.v1.MailboxState.Share
 	3,  // 19: kith.v1.Keys.Status:input_type -> kith.v1.KeyStatusRequest
 	5,  // 20: kith.v1.Keys.SetIdentity:input_type -> kith.v1.SetIdentityRequest
 	7,  // 21: kith.v1.Keys.Publish:input_type -> kith.v1.PublishKeysRequest
 	10, // 22: kith.v1.Keys.Get:input_type -> kith.v1.GetKeysRequest
-	13, // 23: kith.v1.Keys.Claim:input_type -> kith.v1.ClaimKeysRequest
-	12, // 24: kith.v1.Keys.Lookup:input_type -> kith.v1.LookupKeysRequest
-	16, // 25: kith.v1.Keys.Take:input_type -> kith.v1.TakeKeysRequest
-	18, // 26: kith.v1.Keys.Expire:input_type -> kith.v1.ExpireAddressRequest
-	20, // 27: kith.v1.Keys.AnnouncePage:input_type -> kith.v1.AnnounceAddressesRequest
-	23, // 28: kith.v1.Mailbox.Send:input_type -> kith.v1.SendEnvelopesRequest
-	27, // 29: kith.v1.Mailbox.Read:input_type -> kith.v1.ReadMailboxRequest
-	29, // 30: kith.v1.Mailbox.Ack:input_type -> kith.v1.AckMailboxRequest
-	31, // 31: kith.v1.Mailbox.Pass:input_type -> kith.v1.MailboxPassRequest
-	25, // 32: kith.v1.Mailbox.Deliver:input_type -> kith.v1.DeliverEnvelopesRequest
-	4,  // 33: kith.v1.Keys.Status:output_type -> kith.v1.KeyStatusResponse
-	6,  // 34: kith.v1.Keys.SetIdentity:output_type -> kith.v1.SetIdentityResponse
-	9,  // 35: kith.v1.Keys.Publish:output_type -> kith.v1.PublishKeysResponse
-	11, // 36: kith.v1.Keys.Get:output_type -> kith.v1.GetKeysResponse
-	14, // 37: kith.v1.Keys.Claim:output_type -> kith.v1.ClaimKeysResponse
-	2,  // 38: kith.v1.Keys.Lookup:output_type -> kith.v1.UserKeys
-	17, // 39: kith.v1.Keys.Take:output_type -> kith.v1.TakeKeysResponse
-	19, // 40: kith.v1.Keys.Expire:output_type -> kith.v1.ExpireAddressResponse
-	21, // 41: kith.v1.Keys.AnnouncePage:output_type -> kith.v1.AnnounceAddressesResponse
-	24, // 42: kith.v1.Mailbox.Send:output_type -> kith.v1.SendEnvelopesResponse
-	28, // 43: kith.v1.Mailbox.Read:output_type -> kith.v1.ReadMailboxResponse
-	30, // 44: kith.v1.Mailbox.Ack:output_type -> kith.v1.AckMailboxResponse
-	32, // 45: kith.v1.Mailbox.Pass:output_type -> kith.v1.MailboxPassResponse
-	26, // 46: kith.v1.Mailbox.Deliver:output_type -> kith.v1.DeliverEnvelopesResponse
-	33, // [33:47] is the sub-list for method output_type
-	19, // [19:33] is the sub-list for method input_type
+	18, // 23: kith.v1.Keys.Claim:input_type -> kith.v1.ClaimKeysRequest
+	13, // 24: kith.v1.Keys.PreviewToken:input_type -> kith.v1.PreviewTokenRequest
+	16, // 25: kith.v1.Keys.CheckPreviewToken:input_type -> kith.v1.CheckPreviewTokenRequest
+	12, // 26: kith.v1.Keys.Lookup:input_type -> kith.v1.LookupKeysRequest
+	21, // 27: kith.v1.Keys.Take:input_type -> kith.v1.TakeKeysRequest
+	23, // 28: kith.v1.Keys.Expire:input_type -> kith.v1.ExpireAddressRequest
+	25, // 29: kith.v1.Keys.AnnouncePage:input_type -> kith.v1.AnnounceAddressesRequest
+	28, // 30: kith.v1.Mailbox.Send:input_type -> kith.v1.SendEnvelopesRequest
+	32, // 31: kith.v1.Mailbox.Read:input_type -> kith.v1.ReadMailboxRequest
+	34, // 32: kith.v1.Mailbox.Ack:input_type -> kith.v1.AckMailboxRequest
+	36, // 33: kith.v1.Mailbox.Pass:input_type -> kith.v1.MailboxPassRequest
+	30, // 34: kith.v1.Mailbox.Deliver:input_type -> kith.v1.DeliverEnvelopesRequest
+	4,  // 35: kith.v1.Keys.Status:output_type -> kith.v1.KeyStatusResponse
+	6,  // 36: kith.v1.Keys.SetIdentity:output_type -> kith.v1.SetIdentityResponse
+	9,  // 37: kith.v1.Keys.Publish:output_type -> kith.v1.PublishKeysResponse
+	11, // 38: kith.v1.Keys.Get:output_type -> kith.v1.GetKeysResponse
+	19, // 39: kith.v1.Keys.Claim:output_type -> kith.v1.ClaimKeysResponse
+	14, // 40: kith.v1.Keys.PreviewToken:output_type -> kith.v1.PreviewTokenResponse
+	17, // 41: kith.v1.Keys.CheckPreviewToken:output_type -> kith.v1.CheckPreviewTokenResponse
+	2,  // 42: kith.v1.Keys.Lookup:output_type -> kith.v1.UserKeys
+	22, // 43: kith.v1.Keys.Take:output_type -> kith.v1.TakeKeysResponse
+	24, // 44: kith.v1.Keys.Expire:output_type -> kith.v1.ExpireAddressResponse
+	26, // 45: kith.v1.Keys.AnnouncePage:output_type -> kith.v1.AnnounceAddressesResponse
+	29, // 46: kith.v1.Mailbox.Send:output_type -> kith.v1.SendEnvelopesResponse
+	33, // 47: kith.v1.Mailbox.Read:output_type -> kith.v1.ReadMailboxResponse
+	35, // 48: kith.v1.Mailbox.Ack:output_type -> kith.v1.AckMailboxResponse
+	37, // 49: kith.v1.Mailbox.Pass:output_type -> kith.v1.MailboxPassResponse
+	31, // 50: kith.v1.Mailbox.Deliver:output_type -> kith.v1.DeliverEnvelopesResponse
+	35, // [35:51] is the sub-list for method output_type
+	19, // [19:35] is the sub-list for method input_type
 	19, // [19:19] is the sub-list for extension type_name
 	19, // [19:19] is the sub-list for extension extendee
 	0,  // [0:19] is the sub-list for field type_name
@@ -2849,7 +3139,7 @@ func file_actors_feature_e2ee_keys_keys_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_e2ee_keys_keys_proto_rawDesc), len(file_actors_feature_e2ee_keys_keys_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   44,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -313,15 +313,18 @@ type PushNotification struct {
 	Title string `protobuf:"bytes,6,opt,name=title,proto3" json:"title,omitempty"`
 	// The text to display, in the recipient's language. For "retract", it is a replacement text for
 	// platforms that cannot remove a notification, and is empty if the message was read.
-	Body          string      `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
-	Badge         uint64      `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`                           // The number of unread messages in unmuted chats, as in UnreadTotals.
-	Silent        bool        `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`                         // If true, play no sound. Set for edits, and for a tribe that already alerted in the last hour.
-	UserId        string      `protobuf:"bytes,10,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`           // For a "p:" tag, the person that the notice is about. Omitted if previews are off.
-	CallId        uint64      `protobuf:"varint,11,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`          // For a "call:" tag, the ID to pass to Calls.Join or Calls.Leave.
-	Video         bool        `protobuf:"varint,12,opt,name=video,proto3" json:"video,omitempty"`                          // For "ring", whether it is a video call.
-	ExpiresAt     int64       `protobuf:"varint,13,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // For "ring", when the ringing ends, in Unix milliseconds.
-	Language      string      `protobuf:"bytes,14,opt,name=language,proto3" json:"language,omitempty"`                     // For "ring", the language of `body`, for labeling buttons. The default is English.
-	Data          []*PushData `protobuf:"bytes,15,rep,name=data,proto3" json:"data,omitempty"`                             // From the message's PushContent. Omitted if previews are restricted.
+	Body      string      `protobuf:"bytes,7,opt,name=body,proto3" json:"body,omitempty"`
+	Badge     uint64      `protobuf:"varint,8,opt,name=badge,proto3" json:"badge,omitempty"`                           // The number of unread messages in unmuted chats, as in UnreadTotals.
+	Silent    bool        `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`                         // If true, play no sound. Set for edits, and for a tribe that already alerted in the last hour.
+	UserId    string      `protobuf:"bytes,10,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`           // For a "p:" tag, the person that the notice is about. Omitted if previews are off.
+	CallId    uint64      `protobuf:"varint,11,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`          // For a "call:" tag, the ID to pass to Calls.Join or Calls.Leave.
+	Video     bool        `protobuf:"varint,12,opt,name=video,proto3" json:"video,omitempty"`                          // For "ring", whether it is a video call.
+	ExpiresAt int64       `protobuf:"varint,13,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"` // For "ring", when the ringing ends, in Unix milliseconds.
+	Language  string      `protobuf:"bytes,14,opt,name=language,proto3" json:"language,omitempty"`                     // For "ring", the language of `body`, for labeling buttons. The default is English.
+	Data      []*PushData `protobuf:"bytes,15,rep,name=data,proto3" json:"data,omitempty"`                             // From the message's PushContent. Omitted if previews are restricted.
+	// The message is end-to-end encrypted, and the device may replace `body` with its text. It is false if previews are
+	// restricted, and for a message request, a disappearing message and a secret chat. APNs gets `mutable-content`.
+	Decrypt       bool `protobuf:"varint,16,opt,name=decrypt,proto3" json:"decrypt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -459,6 +462,13 @@ func (x *PushNotification) GetData() []*PushData {
 		return x.Data
 	}
 	return nil
+}
+
+func (x *PushNotification) GetDecrypt() bool {
+	if x != nil {
+		return x.Decrypt
+	}
+	return false
 }
 
 // A PushAddress is the destination of a device's notifications.
@@ -3723,6 +3733,7 @@ type PushPeekResponse_Message struct {
 	Silent        bool                   `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`                           // As in MessageSent.
 	Title         string                 `protobuf:"bytes,10,opt,name=title,proto3" json:"title,omitempty"`                             // From the message's PushContent, truncated.
 	Data          []*PushData            `protobuf:"bytes,11,rep,name=data,proto3" json:"data,omitempty"`                               // From the message's PushContent.
+	Decrypt       bool                   `protobuf:"varint,12,opt,name=decrypt,proto3" json:"decrypt,omitempty"`                        // As in PushNotification.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3834,11 +3845,18 @@ func (x *PushPeekResponse_Message) GetData() []*PushData {
 	return nil
 }
 
+func (x *PushPeekResponse_Message) GetDecrypt() bool {
+	if x != nil {
+		return x.Decrypt
+	}
+	return false
+}
+
 var File_actors_feature_messaging_push_push_proto protoreflect.FileDescriptor
 
 const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/messaging/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a.actors/feature/community/notices/notices.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\x89\x03\n" +
+	"(actors/feature/messaging/push/push.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a.actors/feature/community/notices/notices.proto\x1a0actors/feature/messaging/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xa3\x03\n" +
 	"\x10PushNotification\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\tR\x03tag\x12'\n" +
@@ -3856,7 +3874,8 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\n" +
 	"expires_at\x18\r \x01(\x03R\texpiresAt\x12\x1a\n" +
 	"\blanguage\x18\x0e \x01(\tR\blanguage\x12%\n" +
-	"\x04data\x18\x0f \x03(\v2\x11.kith.v1.PushDataR\x04data\"\xa4\x02\n" +
+	"\x04data\x18\x0f \x03(\v2\x11.kith.v1.PushDataR\x04data\x12\x18\n" +
+	"\adecrypt\x18\x10 \x01(\bR\adecrypt\"\xa4\x02\n" +
 	"\vPushAddress\x129\n" +
 	"\bprovider\x18\x01 \x01(\x0e2\x1d.kith.v1.PushAddress.ProviderR\bprovider\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\tR\x05token\x12\x16\n" +
@@ -4011,7 +4030,7 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\x12\x14\n" +
-	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xcd\x05\n" +
+	"\x05shown\x18\x04 \x03(\x04R\x05shown\"\xe7\x05\n" +
 	"\x10PushPeekResponse\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.kith.v1.Conversation.TypeR\x04type\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x17\n" +
@@ -4027,7 +4046,7 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\x05owner\x18\v \x01(\tR\x05owner\x12\x16\n" +
 	"\x06sender\x18\f \x01(\tR\x06sender\x12\x1f\n" +
 	"\vsender_name\x18\r \x01(\tR\n" +
-	"senderName\x1a\x97\x02\n" +
+	"senderName\x1a\xb1\x02\n" +
 	"\aMessage\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x1a\n" +
@@ -4041,7 +4060,8 @@ const file_actors_feature_messaging_push_push_proto_rawDesc = "" +
 	"\x06silent\x18\t \x01(\bR\x06silent\x12\x14\n" +
 	"\x05title\x18\n" +
 	" \x01(\tR\x05title\x12%\n" +
-	"\x04data\x18\v \x03(\v2\x11.kith.v1.PushDataR\x04data\"\x1a\n" +
+	"\x04data\x18\v \x03(\v2\x11.kith.v1.PushDataR\x04data\x12\x18\n" +
+	"\adecrypt\x18\f \x01(\bR\adecrypt\"\x1a\n" +
 	"\vPushChanged:\v\x92\xb5\x18\a\b\xa0\x05\x10\x02\x18\x01\":\n" +
 	"\x0ePushRegistered\x12\x1b\n" +
 	"\tdevice_id\x18\x01 \x01(\tR\bdeviceId:\v\x92\xb5\x18\a\b\xa1\x05\x10\x02\x18\x01\"\x16\n" +

@@ -39,6 +39,7 @@ func (m *PushNotification) CloneVT() *PushNotification {
 	r.Video = m.Video
 	r.ExpiresAt = m.ExpiresAt
 	r.Language = m.Language
+	r.Decrypt = m.Decrypt
 	if rhs := m.Data; rhs != nil {
 		tmpContainer := make([]*PushData, len(rhs))
 		for k, v := range rhs {
@@ -860,6 +861,7 @@ func (m *PushPeekResponse_Message) CloneVT() *PushPeekResponse_Message {
 	r.TtlSeconds = m.TtlSeconds
 	r.Silent = m.Silent
 	r.Title = m.Title
+	r.Decrypt = m.Decrypt
 	if rhs := m.Data; rhs != nil {
 		tmpContainer := make([]*PushData, len(rhs))
 		for k, v := range rhs {
@@ -1238,6 +1240,18 @@ func (m *PushNotification) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Decrypt {
+		i--
+		if m.Decrypt {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x80
 	}
 	if len(m.Data) > 0 {
 		for iNdEx := len(m.Data) - 1; iNdEx >= 0; iNdEx-- {
@@ -3407,6 +3421,16 @@ func (m *PushPeekResponse_Message) MarshalToSizedBufferVT(dAtA []byte) (int, err
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Decrypt {
+		i--
+		if m.Decrypt {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x60
+	}
 	if len(m.Data) > 0 {
 		for iNdEx := len(m.Data) - 1; iNdEx >= 0; iNdEx-- {
 			size, err := m.Data[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
@@ -4515,6 +4539,9 @@ func (m *PushNotification) SizeVT() (n int) {
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
+	if m.Decrypt {
+		n += 3
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -5293,6 +5320,9 @@ func (m *PushPeekResponse_Message) SizeVT() (n int) {
 			l = e.SizeVT()
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.Decrypt {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -6092,6 +6122,26 @@ func (m *PushNotification) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 16:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Decrypt", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Decrypt = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -11199,6 +11249,26 @@ func (m *PushPeekResponse_Message) unmarshalVTDepth(dAtA []byte, dEpTh int) erro
 				return err
 			}
 			iNdEx = postIndex
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Decrypt", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Decrypt = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -42,6 +42,9 @@ func (s *Server) withAuth(next HandlerFunc) HandlerFunc {
 		if x.Ctx.Request.Header.Peek(UserHeader) != nil {
 			return ProblemOf(errImpersonationDenied)
 		}
+		if grant, ok := entity.ParsePreviewToken(token); ok {
+			return s.authenticatePreview(x, grant, next)
+		}
 		caller, lease, err := s.tokens.Verify(token, x.ClientIP())
 		if err != nil {
 			return ProblemOf(err)
@@ -56,7 +59,9 @@ func (s *Server) withAuth(next HandlerFunc) HandlerFunc {
 func (s *Server) withActivity(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
 		p := next(x)
-		s.activity.Record(x.Caller)
+		if !x.isPreview {
+			s.activity.Record(x.Caller)
+		}
 		return p
 	}
 }
@@ -105,6 +110,9 @@ func (s *Server) withRegistration(next HandlerFunc) HandlerFunc {
 	return func(x *Exchange) *Problem {
 		if refused := auth.CheckPortal(s.policy(x.Caller.Tenant), x.Caller, cmp.Or(x.route.Rules, x.route.method.Name)); refused != nil {
 			return ProblemOf(refused)
+		}
+		if x.isPreview { // Its check covers the device.
+			return next(x)
 		}
 		signOuts := s.signOuts(x.Caller)
 		limited, p := s.register(x)

@@ -28,6 +28,9 @@ func (s *Server) serveCall(x *Exchange) *Problem {
 	if p := x.route.applyIdempotencyKey(&x.Ctx.Request.Header, req); p != nil {
 		return p
 	}
+	if p := x.checkPreviewRequest(req); p != nil {
+		return p
+	}
 	reply, p := s.run(x, req, size)
 	if p != nil {
 		return p

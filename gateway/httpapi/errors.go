@@ -15,6 +15,10 @@ var (
 		"this path supports only {allowed}")
 	errImpersonationDenied = entity.DefineError(entity.Denied, "impersonation_denied",
 		"only a server key can act as another user; remove the Kith-User header")
+	errPreviewTokenInvalid = entity.DefineError(entity.Unauthorized, "preview_token_invalid",
+		"the preview token is malformed, has expired, or belongs to a device that was signed out")
+	errPreviewTokenDenied = entity.DefineError(entity.Denied, "preview_token_denied",
+		"a preview token can call only Mailbox.Read, Keys.Get and Messages.History")
 	errTokenOutdated = entity.DefineError(entity.Unauthorized, "token_outdated",
 		"a new token is required: {detail}")
 	errDeviceCheckTimeout = entity.DefineError(entity.Overloaded, "device_check_timeout",

@@ -43,6 +43,8 @@ type Exchange struct {
 	scopes  []pb.Op_Scope   // the server key's scopes
 	begun   bool            // a command was submitted and may have taken effect
 
+	isPreview bool // the caller has a token of Keys.PreviewToken
+
 	clientSlot netip.Prefix  // the address that withClientLimit has charged, if any
 	share      limiter.Lease // see ChargeConnection
 }

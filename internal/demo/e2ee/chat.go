@@ -91,8 +91,10 @@ func (c *Chat) enqueue(send func() error) error {
 // flush sends the queued payloads in order, and reports whether any has left the queue.
 func (c *Chat) flush() bool {
 	before := len(c.queue)
-	for c.blocked = nil; len(c.queue) > 0 && c.State().ID != 0; c.queue = c.queue[1:] {
-		if c.blocked = c.queue[0](); c.blocked != nil && !device.IsRefusal(c.blocked) {
+	c.blocked = nil
+	for ; len(c.queue) > 0 && c.State().ID != 0; c.queue = c.queue[1:] {
+		c.blocked = c.queue[0]()
+		if c.blocked != nil && !device.IsRefusal(c.blocked) {
 			break
 		}
 	}

@@ -127,7 +127,8 @@ var (
 	Push = declare("App notifications", "Delivers notifications to your phone, if you turn them on.",
 		key{"token", token}, key{"title", notification}, key{"body", notification}, key{"user_id", notification}, key{"badge", unread},
 		key{"conversation_id", where}, key{"seq", where}, key{"post", where}, key{"tag", where}, key{"type", impersonal}, key{"silent", impersonal},
-		key{"call_id", call}, key{"video", call}, key{"expires_at", call}, key{"language", notification}, key{"data", notification})
+		key{"call_id", call}, key{"video", call}, key{"expires_at", call}, key{"language", notification}, key{"data", notification},
+		key{"decrypt", impersonal})
 	PushWebhook = declare(Push.title, Push.purpose,
 		append([]key{{"user_id", account}, {"device_id", device}, {"notification", notification}, {"tenant", impersonal}}, Push.keys...)...)
 

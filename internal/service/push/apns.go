@@ -167,6 +167,7 @@ type apnsBody struct {
 		Sound             string     `json:"sound,omitzero"`
 		ThreadID          string     `json:"thread-id,omitzero"`
 		ContentAvailable  int        `json:"content-available,omitzero"`
+		MutableContent    int        `json:"mutable-content,omitzero"`
 		InterruptionLevel string     `json:"interruption-level,omitzero"`
 	} `json:"aps"`
 	Kith jsontext.Value `json:"kith,omitzero"`
@@ -191,6 +192,9 @@ func apnsPayload(p *payload) *apnsBody {
 	if n.Body != "" && !usesPushKit(p) {
 		body.APS.Alert = &apnsAlert{Title: n.Title, Body: n.Body}
 		body.APS.ThreadID = n.Tag
+	}
+	if n.Decrypt { // This starts the app's notification service extension.
+		body.APS.MutableContent = 1
 	}
 	switch {
 	case n.Silent:

@@ -141,3 +141,16 @@ func TestAPNs_NewTokenGetsNewConnection(t *testing.T) {
 		t.Error("the token was replaced twice in 20 minutes")
 	}
 }
+
+func TestAPNs_EncryptedMessageStartsExtension(t *testing.T) {
+	t.Parallel()
+	for decrypt, want := range map[bool]int{false: 0, true: 1} {
+		p := &payload{ComposePushResponse: &pb.ComposePushResponse{
+			Notification: &pb.PushNotification{Type: "show", Body: "New message", Decrypt: decrypt},
+			Address:      &pb.PushAddress{},
+		}}
+		if got := apnsPayload(p).APS.MutableContent; got != want {
+			t.Errorf("with decrypt = %v, mutable-content = %d, want %d", decrypt, got, want)
+		}
+	}
+}

@@ -761,6 +761,95 @@ func (x *GetKeysResponse) GetUsers() []*UserKeys {
 	return nil
 }
 
+type PreviewTokenRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewTokenRequest) Reset() {
+	*x = PreviewTokenRequest{}
+	mi := &file_kith_api_v1_keys_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewTokenRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewTokenRequest) ProtoMessage() {}
+
+func (x *PreviewTokenRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_keys_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewTokenRequest.ProtoReflect.Descriptor instead.
+func (*PreviewTokenRequest) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{12}
+}
+
+type PreviewTokenResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Token string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	// Unix milliseconds.
+	ExpiresAt     int64 `protobuf:"varint,2,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewTokenResponse) Reset() {
+	*x = PreviewTokenResponse{}
+	mi := &file_kith_api_v1_keys_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewTokenResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewTokenResponse) ProtoMessage() {}
+
+func (x *PreviewTokenResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_kith_api_v1_keys_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewTokenResponse.ProtoReflect.Descriptor instead.
+func (*PreviewTokenResponse) Descriptor() ([]byte, []int) {
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *PreviewTokenResponse) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *PreviewTokenResponse) GetExpiresAt() int64 {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return 0
+}
+
 type ClaimKeysRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Devices       []*DeviceAddress       `protobuf:"bytes,1,rep,name=devices,proto3" json:"devices,omitempty"`
@@ -770,7 +859,7 @@ type ClaimKeysRequest struct {
 
 func (x *ClaimKeysRequest) Reset() {
 	*x = ClaimKeysRequest{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[12]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -782,7 +871,7 @@ func (x *ClaimKeysRequest) String() string {
 func (*ClaimKeysRequest) ProtoMessage() {}
 
 func (x *ClaimKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[12]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -795,7 +884,7 @@ func (x *ClaimKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimKeysRequest.ProtoReflect.Descriptor instead.
 func (*ClaimKeysRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{12}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ClaimKeysRequest) GetDevices() []*DeviceAddress {
@@ -814,7 +903,7 @@ type ClaimKeysResponse struct {
 
 func (x *ClaimKeysResponse) Reset() {
 	*x = ClaimKeysResponse{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[13]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -826,7 +915,7 @@ func (x *ClaimKeysResponse) String() string {
 func (*ClaimKeysResponse) ProtoMessage() {}
 
 func (x *ClaimKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[13]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -839,7 +928,7 @@ func (x *ClaimKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimKeysResponse.ProtoReflect.Descriptor instead.
 func (*ClaimKeysResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{13}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ClaimKeysResponse) GetKeys() []*ClaimedKey {
@@ -860,7 +949,7 @@ type ClaimedKey struct {
 
 func (x *ClaimedKey) Reset() {
 	*x = ClaimedKey{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[14]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -872,7 +961,7 @@ func (x *ClaimedKey) String() string {
 func (*ClaimedKey) ProtoMessage() {}
 
 func (x *ClaimedKey) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[14]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -885,7 +974,7 @@ func (x *ClaimedKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimedKey.ProtoReflect.Descriptor instead.
 func (*ClaimedKey) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{14}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ClaimedKey) GetUserId() string {
@@ -929,7 +1018,7 @@ type OutgoingEnvelope struct {
 
 func (x *OutgoingEnvelope) Reset() {
 	*x = OutgoingEnvelope{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[15]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +1030,7 @@ func (x *OutgoingEnvelope) String() string {
 func (*OutgoingEnvelope) ProtoMessage() {}
 
 func (x *OutgoingEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[15]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,7 +1043,7 @@ func (x *OutgoingEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutgoingEnvelope.ProtoReflect.Descriptor instead.
 func (*OutgoingEnvelope) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{15}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OutgoingEnvelope) GetUserId() string {
@@ -1011,7 +1100,7 @@ type SendEnvelopesRequest struct {
 
 func (x *SendEnvelopesRequest) Reset() {
 	*x = SendEnvelopesRequest{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[16]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1112,7 @@ func (x *SendEnvelopesRequest) String() string {
 func (*SendEnvelopesRequest) ProtoMessage() {}
 
 func (x *SendEnvelopesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[16]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1125,7 @@ func (x *SendEnvelopesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendEnvelopesRequest.ProtoReflect.Descriptor instead.
 func (*SendEnvelopesRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{16}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SendEnvelopesRequest) GetEnvelopes() []*OutgoingEnvelope {
@@ -1068,7 +1157,7 @@ type SendEnvelopesResponse struct {
 
 func (x *SendEnvelopesResponse) Reset() {
 	*x = SendEnvelopesResponse{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[17]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1080,7 +1169,7 @@ func (x *SendEnvelopesResponse) String() string {
 func (*SendEnvelopesResponse) ProtoMessage() {}
 
 func (x *SendEnvelopesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[17]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1093,7 +1182,7 @@ func (x *SendEnvelopesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendEnvelopesResponse.ProtoReflect.Descriptor instead.
 func (*SendEnvelopesResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{17}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SendEnvelopesResponse) GetMissing() []*DeviceAddress {
@@ -1126,7 +1215,7 @@ type ReadMailboxRequest struct {
 
 func (x *ReadMailboxRequest) Reset() {
 	*x = ReadMailboxRequest{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[18]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1227,7 @@ func (x *ReadMailboxRequest) String() string {
 func (*ReadMailboxRequest) ProtoMessage() {}
 
 func (x *ReadMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[18]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1240,7 @@ func (x *ReadMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMailboxRequest.ProtoReflect.Descriptor instead.
 func (*ReadMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{18}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReadMailboxRequest) GetAddress() string {
@@ -1176,7 +1265,7 @@ type ReadMailboxResponse struct {
 
 func (x *ReadMailboxResponse) Reset() {
 	*x = ReadMailboxResponse{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[19]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1188,7 +1277,7 @@ func (x *ReadMailboxResponse) String() string {
 func (*ReadMailboxResponse) ProtoMessage() {}
 
 func (x *ReadMailboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[19]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1201,7 +1290,7 @@ func (x *ReadMailboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMailboxResponse.ProtoReflect.Descriptor instead.
 func (*ReadMailboxResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{19}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReadMailboxResponse) GetEnvelopes() []*ReadMailboxResponse_Item {
@@ -1243,7 +1332,7 @@ type AckMailboxRequest struct {
 
 func (x *AckMailboxRequest) Reset() {
 	*x = AckMailboxRequest{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[20]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1344,7 @@ func (x *AckMailboxRequest) String() string {
 func (*AckMailboxRequest) ProtoMessage() {}
 
 func (x *AckMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[20]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1357,7 @@ func (x *AckMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AckMailboxRequest.ProtoReflect.Descriptor instead.
 func (*AckMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{20}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AckMailboxRequest) GetAddress() string {
@@ -1293,7 +1382,7 @@ type AckMailboxResponse struct {
 
 func (x *AckMailboxResponse) Reset() {
 	*x = AckMailboxResponse{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[21]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1305,7 +1394,7 @@ func (x *AckMailboxResponse) String() string {
 func (*AckMailboxResponse) ProtoMessage() {}
 
 func (x *AckMailboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[21]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1318,7 +1407,7 @@ func (x *AckMailboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AckMailboxResponse.ProtoReflect.Descriptor instead.
 func (*AckMailboxResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{21}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{23}
 }
 
 type MailboxPassRequest struct {
@@ -1333,7 +1422,7 @@ type MailboxPassRequest struct {
 
 func (x *MailboxPassRequest) Reset() {
 	*x = MailboxPassRequest{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[22]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1345,7 +1434,7 @@ func (x *MailboxPassRequest) String() string {
 func (*MailboxPassRequest) ProtoMessage() {}
 
 func (x *MailboxPassRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[22]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1358,7 +1447,7 @@ func (x *MailboxPassRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxPassRequest.ProtoReflect.Descriptor instead.
 func (*MailboxPassRequest) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{22}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MailboxPassRequest) GetAddress() string {
@@ -1384,7 +1473,7 @@ type MailboxPassResponse struct {
 
 func (x *MailboxPassResponse) Reset() {
 	*x = MailboxPassResponse{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[23]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1396,7 +1485,7 @@ func (x *MailboxPassResponse) String() string {
 func (*MailboxPassResponse) ProtoMessage() {}
 
 func (x *MailboxPassResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[23]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1409,7 +1498,7 @@ func (x *MailboxPassResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxPassResponse.ProtoReflect.Descriptor instead.
 func (*MailboxPassResponse) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{23}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MailboxPassResponse) GetPass() []byte {
@@ -1428,7 +1517,7 @@ type KeysChanged struct {
 
 func (x *KeysChanged) Reset() {
 	*x = KeysChanged{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[24]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1440,7 +1529,7 @@ func (x *KeysChanged) String() string {
 func (*KeysChanged) ProtoMessage() {}
 
 func (x *KeysChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[24]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1453,7 +1542,7 @@ func (x *KeysChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeysChanged.ProtoReflect.Descriptor instead.
 func (*KeysChanged) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{24}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{26}
 }
 
 // MailboxChanged is sent to a user's devices when a mailbox receives an envelope, or runs low on one-time
@@ -1467,7 +1556,7 @@ type MailboxChanged struct {
 
 func (x *MailboxChanged) Reset() {
 	*x = MailboxChanged{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[25]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1479,7 +1568,7 @@ func (x *MailboxChanged) String() string {
 func (*MailboxChanged) ProtoMessage() {}
 
 func (x *MailboxChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[25]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1492,7 +1581,7 @@ func (x *MailboxChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxChanged.ProtoReflect.Descriptor instead.
 func (*MailboxChanged) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{25}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MailboxChanged) GetAddress() string {
@@ -1513,7 +1602,7 @@ type UserKeys_Device struct {
 
 func (x *UserKeys_Device) Reset() {
 	*x = UserKeys_Device{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[26]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1614,7 @@ func (x *UserKeys_Device) String() string {
 func (*UserKeys_Device) ProtoMessage() {}
 
 func (x *UserKeys_Device) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[26]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1577,7 +1666,7 @@ type ReadMailboxResponse_Item struct {
 
 func (x *ReadMailboxResponse_Item) Reset() {
 	*x = ReadMailboxResponse_Item{}
-	mi := &file_kith_api_v1_keys_proto_msgTypes[27]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1589,7 +1678,7 @@ func (x *ReadMailboxResponse_Item) String() string {
 func (*ReadMailboxResponse_Item) ProtoMessage() {}
 
 func (x *ReadMailboxResponse_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_kith_api_v1_keys_proto_msgTypes[27]
+	mi := &file_kith_api_v1_keys_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1602,7 +1691,7 @@ func (x *ReadMailboxResponse_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMailboxResponse_Item.ProtoReflect.Descriptor instead.
 func (*ReadMailboxResponse_Item) Descriptor() ([]byte, []int) {
-	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{19, 0}
+	return file_kith_api_v1_keys_proto_rawDescGZIP(), []int{21, 0}
 }
 
 func (x *ReadMailboxResponse_Item) GetNumber() uint64 {
@@ -1706,7 +1795,12 @@ const file_kith_api_v1_keys_proto_rawDesc = "" +
 	"\x0eGetKeysRequest\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\">\n" +
 	"\x0fGetKeysResponse\x12+\n" +
-	"\x05users\x18\x01 \x03(\v2\x15.kith.api.v1.UserKeysR\x05users\"H\n" +
+	"\x05users\x18\x01 \x03(\v2\x15.kith.api.v1.UserKeysR\x05users\"\x15\n" +
+	"\x13PreviewTokenRequest\"K\n" +
+	"\x14PreviewTokenResponse\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\tR\x05token\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x02 \x01(\x03R\texpiresAt\"H\n" +
 	"\x10ClaimKeysRequest\x124\n" +
 	"\adevices\x18\x01 \x03(\v2\x1a.kith.api.v1.DeviceAddressR\adevices\"@\n" +
 	"\x11ClaimKeysResponse\x12+\n" +
@@ -1755,13 +1849,14 @@ const file_kith_api_v1_keys_proto_rawDesc = "" +
 	"\x04pass\x18\x01 \x01(\fR\x04pass\"\r\n" +
 	"\vKeysChanged\"*\n" +
 	"\x0eMailboxChanged\x12\x18\n" +
-	"\aaddress\x18\x01 \x01(\tR\aaddress2\x83\x03\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress2\xdd\x03\n" +
 	"\x04Keys\x12L\n" +
 	"\x06Status\x12\x1d.kith.api.v1.KeyStatusRequest\x1a\x1e.kith.api.v1.KeyStatusResponse\"\x03\x90\x02\x01\x12P\n" +
 	"\vSetIdentity\x12\x1f.kith.api.v1.SetIdentityRequest\x1a .kith.api.v1.SetIdentityResponse\x12L\n" +
 	"\aPublish\x12\x1f.kith.api.v1.PublishKeysRequest\x1a .kith.api.v1.PublishKeysResponse\x12E\n" +
 	"\x03Get\x12\x1b.kith.api.v1.GetKeysRequest\x1a\x1c.kith.api.v1.GetKeysResponse\"\x03\x90\x02\x01\x12F\n" +
-	"\x05Claim\x12\x1d.kith.api.v1.ClaimKeysRequest\x1a\x1e.kith.api.v1.ClaimKeysResponse2\xc0\x02\n" +
+	"\x05Claim\x12\x1d.kith.api.v1.ClaimKeysRequest\x1a\x1e.kith.api.v1.ClaimKeysResponse\x12X\n" +
+	"\fPreviewToken\x12 .kith.api.v1.PreviewTokenRequest\x1a!.kith.api.v1.PreviewTokenResponse\"\x03\x90\x02\x012\xc0\x02\n" +
 	"\aMailbox\x12M\n" +
 	"\x04Send\x12!.kith.api.v1.SendEnvelopesRequest\x1a\".kith.api.v1.SendEnvelopesResponse\x12N\n" +
 	"\x04Read\x12\x1f.kith.api.v1.ReadMailboxRequest\x1a .kith.api.v1.ReadMailboxResponse\"\x03\x90\x02\x01\x12F\n" +
@@ -1781,7 +1876,7 @@ func file_kith_api_v1_keys_proto_rawDescGZIP() []byte {
 	return file_kith_api_v1_keys_proto_rawDescData
 }
 
-var file_kith_api_v1_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_kith_api_v1_keys_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_kith_api_v1_keys_proto_goTypes = []any{
 	(*DeviceAddress)(nil),            // 0: kith.api.v1.DeviceAddress
 	(*Prekey)(nil),                   // 1: kith.api.v1.Prekey
@@ -1795,57 +1890,61 @@ var file_kith_api_v1_keys_proto_goTypes = []any{
 	(*PublishKeysResponse)(nil),      // 9: kith.api.v1.PublishKeysResponse
 	(*GetKeysRequest)(nil),           // 10: kith.api.v1.GetKeysRequest
 	(*GetKeysResponse)(nil),          // 11: kith.api.v1.GetKeysResponse
-	(*ClaimKeysRequest)(nil),         // 12: kith.api.v1.ClaimKeysRequest
-	(*ClaimKeysResponse)(nil),        // 13: kith.api.v1.ClaimKeysResponse
-	(*ClaimedKey)(nil),               // 14: kith.api.v1.ClaimedKey
-	(*OutgoingEnvelope)(nil),         // 15: kith.api.v1.OutgoingEnvelope
-	(*SendEnvelopesRequest)(nil),     // 16: kith.api.v1.SendEnvelopesRequest
-	(*SendEnvelopesResponse)(nil),    // 17: kith.api.v1.SendEnvelopesResponse
-	(*ReadMailboxRequest)(nil),       // 18: kith.api.v1.ReadMailboxRequest
-	(*ReadMailboxResponse)(nil),      // 19: kith.api.v1.ReadMailboxResponse
-	(*AckMailboxRequest)(nil),        // 20: kith.api.v1.AckMailboxRequest
-	(*AckMailboxResponse)(nil),       // 21: kith.api.v1.AckMailboxResponse
-	(*MailboxPassRequest)(nil),       // 22: kith.api.v1.MailboxPassRequest
-	(*MailboxPassResponse)(nil),      // 23: kith.api.v1.MailboxPassResponse
-	(*KeysChanged)(nil),              // 24: kith.api.v1.KeysChanged
-	(*MailboxChanged)(nil),           // 25: kith.api.v1.MailboxChanged
-	(*UserKeys_Device)(nil),          // 26: kith.api.v1.UserKeys.Device
-	(*ReadMailboxResponse_Item)(nil), // 27: kith.api.v1.ReadMailboxResponse.Item
+	(*PreviewTokenRequest)(nil),      // 12: kith.api.v1.PreviewTokenRequest
+	(*PreviewTokenResponse)(nil),     // 13: kith.api.v1.PreviewTokenResponse
+	(*ClaimKeysRequest)(nil),         // 14: kith.api.v1.ClaimKeysRequest
+	(*ClaimKeysResponse)(nil),        // 15: kith.api.v1.ClaimKeysResponse
+	(*ClaimedKey)(nil),               // 16: kith.api.v1.ClaimedKey
+	(*OutgoingEnvelope)(nil),         // 17: kith.api.v1.OutgoingEnvelope
+	(*SendEnvelopesRequest)(nil),     // 18: kith.api.v1.SendEnvelopesRequest
+	(*SendEnvelopesResponse)(nil),    // 19: kith.api.v1.SendEnvelopesResponse
+	(*ReadMailboxRequest)(nil),       // 20: kith.api.v1.ReadMailboxRequest
+	(*ReadMailboxResponse)(nil),      // 21: kith.api.v1.ReadMailboxResponse
+	(*AckMailboxRequest)(nil),        // 22: kith.api.v1.AckMailboxRequest
+	(*AckMailboxResponse)(nil),       // 23: kith.api.v1.AckMailboxResponse
+	(*MailboxPassRequest)(nil),       // 24: kith.api.v1.MailboxPassRequest
+	(*MailboxPassResponse)(nil),      // 25: kith.api.v1.MailboxPassResponse
+	(*KeysChanged)(nil),              // 26: kith.api.v1.KeysChanged
+	(*MailboxChanged)(nil),           // 27: kith.api.v1.MailboxChanged
+	(*UserKeys_Device)(nil),          // 28: kith.api.v1.UserKeys.Device
+	(*ReadMailboxResponse_Item)(nil), // 29: kith.api.v1.ReadMailboxResponse.Item
 }
 var file_kith_api_v1_keys_proto_depIdxs = []int32{
-	26, // 0: kith.api.v1.UserKeys.devices:type_name -> kith.api.v1.UserKeys.Device
+	28, // 0: kith.api.v1.UserKeys.devices:type_name -> kith.api.v1.UserKeys.Device
 	2,  // 1: kith.api.v1.KeyStatusResponse.keys:type_name -> kith.api.v1.UserKeys
 	1,  // 2: kith.api.v1.PublishKeysRequest.one_time_keys:type_name -> kith.api.v1.Prekey
 	1,  // 3: kith.api.v1.PublishKeysRequest.fallback_key:type_name -> kith.api.v1.Prekey
 	8,  // 4: kith.api.v1.PublishKeysRequest.muted:type_name -> kith.api.v1.MutedChat
 	2,  // 5: kith.api.v1.GetKeysResponse.users:type_name -> kith.api.v1.UserKeys
 	0,  // 6: kith.api.v1.ClaimKeysRequest.devices:type_name -> kith.api.v1.DeviceAddress
-	14, // 7: kith.api.v1.ClaimKeysResponse.keys:type_name -> kith.api.v1.ClaimedKey
+	16, // 7: kith.api.v1.ClaimKeysResponse.keys:type_name -> kith.api.v1.ClaimedKey
 	1,  // 8: kith.api.v1.ClaimedKey.key:type_name -> kith.api.v1.Prekey
-	15, // 9: kith.api.v1.SendEnvelopesRequest.envelopes:type_name -> kith.api.v1.OutgoingEnvelope
+	17, // 9: kith.api.v1.SendEnvelopesRequest.envelopes:type_name -> kith.api.v1.OutgoingEnvelope
 	0,  // 10: kith.api.v1.SendEnvelopesResponse.missing:type_name -> kith.api.v1.DeviceAddress
 	0,  // 11: kith.api.v1.SendEnvelopesResponse.full:type_name -> kith.api.v1.DeviceAddress
-	27, // 12: kith.api.v1.ReadMailboxResponse.envelopes:type_name -> kith.api.v1.ReadMailboxResponse.Item
+	29, // 12: kith.api.v1.ReadMailboxResponse.envelopes:type_name -> kith.api.v1.ReadMailboxResponse.Item
 	3,  // 13: kith.api.v1.Keys.Status:input_type -> kith.api.v1.KeyStatusRequest
 	5,  // 14: kith.api.v1.Keys.SetIdentity:input_type -> kith.api.v1.SetIdentityRequest
 	7,  // 15: kith.api.v1.Keys.Publish:input_type -> kith.api.v1.PublishKeysRequest
 	10, // 16: kith.api.v1.Keys.Get:input_type -> kith.api.v1.GetKeysRequest
-	12, // 17: kith.api.v1.Keys.Claim:input_type -> kith.api.v1.ClaimKeysRequest
-	16, // 18: kith.api.v1.Mailbox.Send:input_type -> kith.api.v1.SendEnvelopesRequest
-	18, // 19: kith.api.v1.Mailbox.Read:input_type -> kith.api.v1.ReadMailboxRequest
-	20, // 20: kith.api.v1.Mailbox.Ack:input_type -> kith.api.v1.AckMailboxRequest
-	22, // 21: kith.api.v1.Mailbox.Pass:input_type -> kith.api.v1.MailboxPassRequest
-	4,  // 22: kith.api.v1.Keys.Status:output_type -> kith.api.v1.KeyStatusResponse
-	6,  // 23: kith.api.v1.Keys.SetIdentity:output_type -> kith.api.v1.SetIdentityResponse
-	9,  // 24: kith.api.v1.Keys.Publish:output_type -> kith.api.v1.PublishKeysResponse
-	11, // 25: kith.api.v1.Keys.Get:output_type -> kith.api.v1.GetKeysResponse
-	13, // 26: kith.api.v1.Keys.Claim:output_type -> kith.api.v1.ClaimKeysResponse
-	17, // 27: kith.api.v1.Mailbox.Send:output_type -> kith.api.v1.SendEnvelopesResponse
-	19, // 28: kith.api.v1.Mailbox.Read:output_type -> kith.api.v1.ReadMailboxResponse
-	21, // 29: kith.api.v1.Mailbox.Ack:output_type -> kith.api.v1.AckMailboxResponse
-	23, // 30: kith.api.v1.Mailbox.Pass:output_type -> kith.api.v1.MailboxPassResponse
-	22, // [22:31] is the sub-list for method output_type
-	13, // [13:22] is the sub-list for method input_type
+	14, // 17: kith.api.v1.Keys.Claim:input_type -> kith.api.v1.ClaimKeysRequest
+	12, // 18: kith.api.v1.Keys.PreviewToken:input_type -> kith.api.v1.PreviewTokenRequest
+	18, // 19: kith.api.v1.Mailbox.Send:input_type -> kith.api.v1.SendEnvelopesRequest
+	20, // 20: kith.api.v1.Mailbox.Read:input_type -> kith.api.v1.ReadMailboxRequest
+	22, // 21: kith.api.v1.Mailbox.Ack:input_type -> kith.api.v1.AckMailboxRequest
+	24, // 22: kith.api.v1.Mailbox.Pass:input_type -> kith.api.v1.MailboxPassRequest
+	4,  // 23: kith.api.v1.Keys.Status:output_type -> kith.api.v1.KeyStatusResponse
+	6,  // 24: kith.api.v1.Keys.SetIdentity:output_type -> kith.api.v1.SetIdentityResponse
+	9,  // 25: kith.api.v1.Keys.Publish:output_type -> kith.api.v1.PublishKeysResponse
+	11, // 26: kith.api.v1.Keys.Get:output_type -> kith.api.v1.GetKeysResponse
+	15, // 27: kith.api.v1.Keys.Claim:output_type -> kith.api.v1.ClaimKeysResponse
+	13, // 28: kith.api.v1.Keys.PreviewToken:output_type -> kith.api.v1.PreviewTokenResponse
+	19, // 29: kith.api.v1.Mailbox.Send:output_type -> kith.api.v1.SendEnvelopesResponse
+	21, // 30: kith.api.v1.Mailbox.Read:output_type -> kith.api.v1.ReadMailboxResponse
+	23, // 31: kith.api.v1.Mailbox.Ack:output_type -> kith.api.v1.AckMailboxResponse
+	25, // 32: kith.api.v1.Mailbox.Pass:output_type -> kith.api.v1.MailboxPassResponse
+	23, // [23:33] is the sub-list for method output_type
+	13, // [13:23] is the sub-list for method input_type
 	13, // [13:13] is the sub-list for extension type_name
 	13, // [13:13] is the sub-list for extension extendee
 	0,  // [0:13] is the sub-list for field type_name
@@ -1862,7 +1961,7 @@ func file_kith_api_v1_keys_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kith_api_v1_keys_proto_rawDesc), len(file_kith_api_v1_keys_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -1317,6 +1317,12 @@ var KeysGet = Method[GetKeysRequest, GetKeysResponse]{MethodInfo{Name: "Keys.Get
 // HTTP only.
 var KeysClaim = Method[ClaimKeysRequest, ClaimKeysResponse]{MethodInfo{Name: "Keys.Claim", HTTPOnly: true}}
 
+// KeysPreviewToken returns a token with which a notification extension decrypts the calling device's messages. Over HTTP, it
+// can call Mailbox.Read, Keys.Get, and Messages.History in encrypted conversations. It lasts 30 days, or until the
+// device signs out or its address changes, so fetch one each time the app starts. It fails with `address_not_found`
+// until the device has published its keys.
+var KeysPreviewToken = Method[PreviewTokenRequest, PreviewTokenResponse]{MethodInfo{Name: "Keys.PreviewToken", Query: true}}
+
 // MailboxSend appends up to 100 envelopes to their mailboxes, within the 64 KiB limit of a request. If a recipient does not accept
 // messages from the caller, the call succeeds but delivers nothing to them; see `needs_request`. A retry can deliver an
 // envelope twice.
@@ -2957,6 +2963,7 @@ var methods = []*MethodInfo{
 	&InvitePreviewsGet.MethodInfo,
 	&KeysClaim.MethodInfo,
 	&KeysGet.MethodInfo,
+	&KeysPreviewToken.MethodInfo,
 	&KeysPublish.MethodInfo,
 	&KeysSetIdentity.MethodInfo,
 	&KeysStatus.MethodInfo,

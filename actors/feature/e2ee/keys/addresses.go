@@ -96,6 +96,16 @@ func addressOf(v entity.Viewer, address string) *pb.DeviceKeys {
 	return row
 }
 
+// addressOfDevice returns "" if a device has published no address.
+func addressOfDevice(v entity.Viewer, device string) string {
+	for key, row := range addresses.Scan(v, nil) {
+		if row.DeviceId == device {
+			return key.Address
+		}
+	}
+	return ""
+}
+
 // requireOwnAddress returns the row of an address that the calling device has published.
 func requireOwnAddress(v entity.Viewer, address string) (*pb.DeviceKeys, error) {
 	if err := user.RequireSelf(v); err != nil {

@@ -24,6 +24,8 @@ var Feature = entity.Feature{Name: "keys", Parts: []entity.Part{
 	entity.Command(setIdentity),
 	entity.Query(get),
 	entity.Query(lookup),
+	entity.Query(previewToken),
+	entity.Query(checkPreviewToken),
 
 	entity.Command(publish),
 	entity.Command(take),
@@ -62,11 +64,7 @@ func status(v *entity.View, _ *pb.KeyStatusRequest) (*pb.KeyStatusResponse, erro
 		Available: user.Encryption.Of(v), EncryptDirects: user.EncryptsDirects(v), Keys: keysOf(v, v.Caller().User), Secrets: identity.GetSecrets(),
 		Limited: user.IsLimited(v),
 	}
-	for key, row := range addresses.Scan(v, nil) {
-		if row.DeviceId == v.Caller().Device {
-			resp.Address = key.Address
-		}
-	}
+	resp.Address = addressOfDevice(v, v.Caller().Device)
 	return resp, nil
 }
 

@@ -262,6 +262,7 @@ func composeNotice(v *entity.View, d device, n *pb.PushNotice, seen *pb.PushPeek
 		out.Title, out.Body, phrase = notificationText(v, n.ConversationId, seen, todo.show, n.Preview)
 		if n.Preview == pb.PushSettings_PREVIEW_UNSPECIFIED {
 			addPushContent(out, todo.show)
+			out.Decrypt = todo.show.Decrypt
 		}
 		ttl = time.Duration(todo.show.TtlSeconds) * time.Second
 		if isPersonNotice(n) && n.Preview != pb.PushSettings_NOTHING {

@@ -136,6 +136,7 @@ func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, th
 			next.Title = oneLine(sent.Push.GetTitle(), maxNameChars)
 			next.Data = sent.Push.GetData()
 			next.TtlSeconds = ttlOf(v, me, e, sent.Content.GetLive())
+			next.Decrypt = sent.Content.GetEncrypted() != nil && sent.AutoDeleteSeconds == 0
 			all = append(all, next)
 		}
 	}
@@ -236,6 +237,7 @@ func requestCandidates(v *entity.View, me *pb.Member, scope entity.ReadScope, af
 		m.Text = ""
 		m.Title = ""
 		m.Data = nil
+		m.Decrypt = false
 		m.Phrase = messageRequest
 		m.TtlSeconds = 0
 	}

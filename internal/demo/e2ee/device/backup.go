@@ -224,7 +224,8 @@ func (b *backupRun) addMissing() error {
 			break
 		}
 		if err := b.add(batch); err != nil {
-			if b.result.Problem = problemOf(ErrorOf(err)); b.result.Problem == "" {
+			b.result.Problem = problemOf(ErrorOf(err))
+			if b.result.Problem == "" {
 				return err
 			}
 			break

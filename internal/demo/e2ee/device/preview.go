@@ -6,17 +6,13 @@ import api "kith.example/actors/pb"
 
 var errNoPreview = newError("not_found", "preview_unavailable", "the message cannot be shown in a notification")
 
-// Preview decrypts the message of a push notification. With chat 0, it returns the latest message that waits for a
-// secret chat.
+// Preview decrypts the message of a push notification.
 //
 // A device that was opened with Config.Preview decrypts in memory. The app decrypts the same envelopes later, so the two
 // processes need no lock.
 func (d *Device) Preview(chat, seq uint64) (LocalEvent, error) {
 	if d.state.Status != Ready {
 		return LocalEvent{}, errNoPreview
-	}
-	if chat == 0 {
-		return d.previewSecret()
 	}
 	c := d.chat(chat)
 	if c == nil && d.store.readOnly && isConversationID(chat) {
@@ -43,18 +39,6 @@ func (c *Chat) fetchForPreview(seq uint64) error {
 		return err
 	}
 	return c.receiveMessage(page.Events[0], map[string]bool{})
-}
-
-func (d *Device) previewSecret() (LocalEvent, error) {
-	if err := d.readMailbox(); err != nil {
-		return LocalEvent{}, err
-	}
-	for i := len(d.events) - 1; i >= 0; i-- {
-		if e := d.events[i]; e.Event.Type == eventTypeOf(&api.MessageSent{}) && d.chats[e.Chat] != nil {
-			return d.chats[e.Chat].preview(e.Event.Seq)
-		}
-	}
-	return LocalEvent{}, errNoPreview
 }
 
 // preview omits a timed message, because a notification would outlive it, and one that may be forged.

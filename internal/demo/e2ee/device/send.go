@@ -34,7 +34,8 @@ type sentMessage struct {
 
 func (c *Chat) sentKey(id string) string { return keyOf("sent", c.ID, id) }
 
-// Send sends a message once, however often it is called with the same request ID.
+// Send sends a message once, however often it is called with the same request ID. Calls of Send, Edit and React for one
+// chat must not overlap.
 func (d *Device) Send(req *api.SendRequest) (*api.SendResponse, error) {
 	p := &payload{Type: "message", ID: req.RequestId, content: req.Content, Files: map[string]FileKey{}}
 	options := &api.SendRequest{AutoDeleteSeconds: req.AutoDeleteSeconds, Silent: req.Silent, LastSeenSeq: req.LastSeenSeq, Epoch: req.Epoch}
@@ -175,16 +176,28 @@ func (c *Chat) sendPayload(p *payload, data string, options *api.SendRequest) (*
 			d.store.put(c.sentKey(p.ID), sent)
 		}
 		resp := &api.SendResponse{}
-		err := d.call("Messages.Send", decodeProto[api.SendRequest](sent.Request), resp)
+		err := d.sendRequest(decodeProto[api.SendRequest](sent.Request), resp)
 		if IsRefusal(err) {
 			d.store.delete(c.sentKey(p.ID))
 		}
 		if !hasReason(err, "roster_changed") {
 			return resp, err
 		}
+		c = d.chat(c.ID)
+		if c == nil {
+			return nil, ErrRefused
+		}
 		c.roster = nil
 	}
 	return nil, newError("overloaded", "roster_changed", "the chat's members keep changing")
+}
+
+// sendRequest calls Messages.Send. It yields, so that a slow reply delays neither events nor other chats.
+func (d *Device) sendRequest(req *api.SendRequest, resp *api.SendResponse) error {
+	if d.store.readOnly {
+		return ErrUnsupported
+	}
+	return d.yield(func() error { return d.host.Call("Messages.Send", req, resp) })
 }
 
 // prepareSession makes sure that c.outbound is shared with the current members, and with nobody else.

@@ -75,7 +75,8 @@ func (e *Engine) schedule(j *job, due int64, work func() error) int64 {
 	if j.isRunning {
 		return never
 	}
-	if due = max(due, j.retryAt); due > e.now {
+	due = max(due, j.retryAt)
+	if due > e.now {
 		return due
 	}
 	j.isRunning = true

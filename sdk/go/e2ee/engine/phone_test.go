@@ -296,7 +296,8 @@ func (p *phone) readFile(ref string) (content []byte) {
 	for {
 		part := &pb.ReadFileResponse{}
 		p.call("Engine.ReadFile", &pb.ReadFileRequest{Ref: ref, Offset: uint64(len(content))}, part)
-		if content = append(content, part.Data...); len(content) == int(part.Bytes) {
+		content = append(content, part.Data...)
+		if len(content) == int(part.Bytes) {
 			return content
 		}
 	}

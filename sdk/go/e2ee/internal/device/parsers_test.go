@@ -86,7 +86,8 @@ func FuzzParsePayload(f *testing.F) {
 			return
 		}
 		again := proto.CloneOf(p.content)
-		if encodeProto(p.content); !cleanContent(again) || !proto.Equal(again, p.content) {
+		encodeProto(p.content)
+		if !cleanContent(again) || !proto.Equal(again, p.content) {
 			t.Errorf("%v became %v", p.content, again)
 		}
 	})

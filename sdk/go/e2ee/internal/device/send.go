@@ -181,7 +181,8 @@ func (c *Chat) sendPayload(p *payload, data string, options *api.SendRequest) (*
 		if !hasReason(err, "roster_changed") {
 			return resp, err
 		}
-		if c = d.chat(c.ID); c == nil {
+		c = d.chat(c.ID)
+		if c == nil {
 			return nil, ErrRefused
 		}
 		c.roster = nil
