@@ -119,8 +119,11 @@ internal class EngineHost(private val client: KithClient, private val options: E
     override fun onOutput(output: Output) {
         when {
             output.hasEvent() -> client.sync.dispatch(output.event.conversationId.takeIf { it != 0L }, output.event.event, output.event.signal)
+
             output.hasChat() -> onChat(output.chat)
+
             output.hasError() -> client.options.report(output.error.toError())
+
             output.hasState() && device.value != output.state -> {
                 device.value = output.state
                 revision.value++
