@@ -56,9 +56,7 @@ struct FieldEncoder {
     }
 
     mutating func encode(_ name: String, _ value: some Encodable) throws {
-        let key = FieldName(stringValue: name)
-        if key.isChatId, let id = value as? UInt64 { return try container.encode(JSONValue.chatId(id), forKey: key) }
-        try container.encode(value, forKey: key)
+        try container.encode(value, forKey: FieldName(stringValue: name))
     }
 
     mutating func encode<T: Encodable & Equatable>(_ name: String, _ value: T, unless zero: T) throws {

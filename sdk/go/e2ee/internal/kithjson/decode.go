@@ -145,8 +145,12 @@ func decodeValue(data jsontext.Value, f protoreflect.FieldDescriptor, empty prot
 	case uint32:
 		return decodeAs[uint32](data)
 	}
-	n, err := strconv.ParseInt(strings.Trim(string(data), `"`), 10, 64)
+	digits := strings.Trim(string(data), `"`)
+	n, err := strconv.ParseInt(digits, 10, 64)
 	if _, unsigned := empty.Interface().(uint64); unsigned {
+		if large, err := strconv.ParseUint(digits, 10, 64); err == nil { // Swift has a local chat's ID as a UInt64.
+			return protoreflect.ValueOfUint64(large), nil
+		}
 		return protoreflect.ValueOfUint64(uint64(n)), err
 	}
 	return protoreflect.ValueOfInt64(n), err
