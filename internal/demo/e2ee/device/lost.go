@@ -197,7 +197,7 @@ func (c *Chat) fetchHiddenThrough() (uint64, error) {
 
 // checkCleared applies a cleared history or a deleted group to a conversation that the server no longer lists.
 func (c *Chat) checkCleared() error {
-	if c.Last != nil && !c.MayHaveLost {
+	if len(c.Last) > 0 && !c.MayHaveLost {
 		through, err := c.fetchHiddenThrough()
 		if ignoreRefusal(err) != nil {
 			return err

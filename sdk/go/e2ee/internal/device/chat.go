@@ -182,7 +182,7 @@ func (c *Chat) IsListedByServer() bool { return !IsLocal(c.ID) && !c.Inactive }
 
 // LocalDialog describes a chat that the server does not list, as a sync would.
 func (c *Chat) LocalDialog() *api.SyncedDialog {
-	if c.Secret == nil && c.Last == nil || c.Secret != nil && !c.isRevealed() {
+	if c.Secret == nil && len(c.Last) == 0 || c.Secret != nil && !c.isRevealed() {
 		return &api.SyncedDialog{Dialog: &api.DialogItem{ConversationId: c.ID}, Left: true}
 	}
 	head := max(c.Head, c.Seen)
