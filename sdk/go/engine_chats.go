@@ -22,7 +22,10 @@ func (c *Client) isEngineChat(id uint64) bool {
 }
 
 // isLocalChat reports whether a chat is listed by the engine, and not by the server. c.mu must be held.
-func (c *Client) isLocalChat(id uint64) bool { return c.encrypted[id].GetLocal() != nil }
+func (c *Client) isLocalChat(id uint64) bool {
+	local := c.encrypted[id].GetLocal()
+	return local != nil && !local.Left
+}
 
 // isBlocked reports whether an encrypted chat is known to be unable to send. c.mu must be held.
 func (c *Client) isBlocked(id uint64) bool {
@@ -41,7 +44,9 @@ func (c *Client) applyChatUpdate(update *enginepb.ChatUpdate) {
 		return
 	}
 	c.encrypted[id] = update
-	if update.Local != nil {
+	if update.Local.GetLeft() {
+		c.dropChat(id)
+	} else if update.Local != nil {
 		c.applyChange(update.Local, c.knownName(update.Local.Dialog.GetPeer()))
 	}
 	ch := c.chats[id]

@@ -65,7 +65,7 @@ func TestModule_WorksInEmptyProject(t *testing.T) {
 	t.Setenv("GOMODCACHE", t.TempDir())
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte(block("go")), 0o600))
-	output(t, command(t, dir, "sh", "-ec", block("sh")+"go build "+modulePath+"/example"))
+	output(t, command(t, dir, "sh", "-ec", block("sh")+"go build -mod=mod "+modulePath+"/example"))
 
 	hello := start(t, command(t, dir, "env", "SERVER_URL="+url, "KITH_TOKEN="+token("ann"), "./hello"))
 	lines := bufio.NewScanner(hello)

@@ -208,9 +208,12 @@ scenarios:
   - name: leave-group
     checks: [K9]
     steps:
+      - group: {name: Empty, as: empty}
       - start
       - post: {text: before}
       - expect: {messages: [before]}
+      - server: {user: $ann, method: Groups.Leave, request: {conversation_id: $empty.chat}}
+      - expect: {chats: [{title: Club}]} # A group without messages goes.
       - server: {user: $ann, method: Groups.Leave, request: {conversation_id: $chat}}
       - expect: {encryption: {blocked: closed}}
       - post: {text: after}
