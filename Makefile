@@ -90,7 +90,7 @@ test-all: ## run everything that CI runs: test, then test-slow
 	@$(MAKE) --keep-going test test-slow
 
 nightly: ## run all browser tests, all Go tests under the race detector, long simulations, cluster faults, fuzzing and the soak test
-	@$(MAKE) --keep-going browsers race sim cluster-sim cluster-faults fuzz soak retention broadcast endurance MUTANTS=1 FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
+	@$(MAKE) --keep-going browsers race sim cluster-sim cluster-faults fuzz soak retention broadcast endurance pairs MUTANTS=1 FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
 
 broadcast: ## kill a server while it sends a notice to USERS=100000 users
 	cd test/clients && $(GO_TEST) -v -count 1 -timeout 1h -run TestServiceMessages_SurviveKill . -notice-users $(or $(USERS),100000)
@@ -106,6 +106,9 @@ clients: build ## test with unmodified third-party clients
 
 conformance: build ## test the SDKs through a faulty proxy; SDKS="go swift", ONLY=outbox/offline
 	@$(SCRIPTS)/conformance -run '$(value ONLY)' $(FLAGS)
+
+pairs: build ## exchange encrypted messages between every two SDKs, including the browser
+	@$(SCRIPTS)/conformance -v -run '^pairs/' -all-pairs $(FLAGS)
 
 endurance: build ## send 10,000 messages with the SDKs, through 200 cuts and 20 kills; SEED=n
 	@$(SCRIPTS)/conformance -v -run '^endurance$$' -messages 10000 -seed $(or $(SEED),$$(date +%s)) $(FLAGS)

@@ -26,6 +26,7 @@ var (
 	only        = flag.String("run", "", "run only the scenarios whose names match this `regexp`")
 	peerDriver  = flag.String("peer", "sdk/go/conformance-driver", "the Go SDK's `driver`, for the other devices in encrypted chats")
 	pairsOnly   = flag.String("pair", "", "another `driver` that runs only in the scenarios for pairs, such as the browser's")
+	allPairs    = flag.Bool("all-pairs", false, "run the scenarios for pairs with every ordered pair of drivers, and not only each with the next")
 	parallel    = flag.Int("parallel", 2, "concurrent scenarios per driver")
 	timeout     = flag.Duration("timeout", time.Minute, "the longest wait for a reply or a condition")
 	messages    = flag.Int("messages", 1500, "the number of messages in the endurance scenario")
@@ -147,16 +148,18 @@ func (s *suite) runScenarios(ctx context.Context, commands []string, scenarios [
 	s.runJobs(ctx, retries, nil)
 }
 
-// runPairs runs each scenario with each ordered pair of drivers.
+// runPairs runs each scenario with each driver as Ann, and the next one or all as Bob.
 func (s *suite) runPairs(ctx context.Context, commands []string, scenarios []*scenario) {
 	if *pairsOnly != "" {
 		commands = append(slices.Clip(commands), *pairsOnly)
 	}
 	jobs := make(chan job, len(scenarios)*len(commands)*len(commands))
 	for _, sc := range scenarios {
-		for _, ann := range commands {
-			for _, bob := range commands {
-				jobs <- job{sc, ann, bob}
+		for i, ann := range commands {
+			for j, bob := range commands {
+				if *allPairs || j == (i+1)%len(commands) {
+					jobs <- job{sc, ann, bob}
+				}
 			}
 		}
 	}
