@@ -100,23 +100,25 @@ func TestPush_ContentIsRejectedInEncryptedChat(t *testing.T) {
 func TestPush_DeviceDecryptsOnlyIfPreviewsAreOn(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		settings, send string
-		want           bool
+		settings string
+		timer    int
+		want     bool
 	}{
-		{"", "", true},
-		{"preview: SENDER", "", false},
-		{"", "auto_delete_seconds: 86400", false},
+		{"", 0, true},
+		{"preview: SENDER", 0, false},
+		{"", 86400, false},
 	} {
 		p := newPushFixture(t)
 		p.run("bob", "Push.SetSettings", "settings {%s}", c.settings)
 		chat := p.run("ann", "Groups.Create", `request_id: "2" name: "Secret" encrypted: true join_rule: OPEN`).(*pb.CreateGroupResponse).ConversationId
 		p.run("bob", "Groups.Join", "conversation_id: %d", chat)
+		p.run("ann", "Timers.SetAutoDelete", "conversation_id: %d seconds: %d", chat, c.timer)
 		roster := p.run("ann", "Encryption.Roster", "conversation_id: %d", chat).(*pb.RosterResponse).Version
-		p.run("ann", "Messages.Send", `conversation_id: %d content {encrypted {ciphertext: "c" roster: %d commitment: %q}} %s`, chat, roster, strings.Repeat("c", 32), c.send)
+		p.run("ann", "Messages.Send", `conversation_id: %d content {encrypted {ciphertext: "c" roster: %d commitment: %q}}`, chat, roster, strings.Repeat("c", 32))
 		p.dueDevices()
 		sent := p.runAsServer("bob", &pb.ComposePushRequest{DeviceId: "phone"}).(*pb.ComposePushResponse).Notification
 		if sent.GetConversationId() != chat || sent.Decrypt != c.want {
-			t.Errorf("with %q and %q, the notification is %v", c.settings, c.send, sent)
+			t.Errorf("with %q and a timer of %d, the notification is %v", c.settings, c.timer, sent)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func (e *Engine) presentSync(page *api.SyncResponse) bool {
 		default:
 			presentDialog(c, synced.Dialog)
 			for j, event := range synced.Events {
-				synced.Events[j] = c.Present(event)
+				synced.Events[j] = present(c, event)
 			}
 		}
 	}

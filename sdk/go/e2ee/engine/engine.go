@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -227,7 +228,7 @@ func (e *Engine) reply(id uint64, response proto.Message, err error) {
 
 // report passes an error of background work to the host, unless it only means waiting.
 func (e *Engine) report(err error) {
-	if err != nil && (device.IsRefusal(err) || device.ErrorOf(err).Code == "storage") && !errors.Is(err, device.ErrUnavailable) {
+	if err != nil && (device.IsRefusal(err) || slices.Contains([]string{"storage", "internal"}, device.ErrorOf(err).Code)) && !errors.Is(err, device.ErrUnavailable) {
 		e.emit(&pb.Output{Type: &pb.Output_Error{Error: failureOf(err)}})
 	}
 }

@@ -25,6 +25,22 @@ var contentFreeSignals = []api.EventType{
 	api.EventType_EVENT_TYPE_CALL_RINGING_STOPPED,
 }
 
+// memberEvents do not reach the host, because they need not match who can read a conversation. Its status has that.
+var memberEvents = []api.EventType{
+	api.EventType_EVENT_TYPE_MEMBER_JOINED,
+	api.EventType_EVENT_TYPE_MEMBERS_JOINED,
+	api.EventType_EVENT_TYPE_MEMBER_LEFT,
+	api.EventType_EVENT_TYPE_MEMBER_REMOVED,
+}
+
+// present returns the event that the host gets for one in an encrypted conversation's log.
+func present(c *device.Chat, event *api.Event) *api.Event {
+	if slices.Contains(memberEvents, api.EventType(event.Type)) {
+		return device.HoleAt(event)
+	}
+	return c.Present(event)
+}
+
 // receive handles an event of the server.
 func (e *Engine) receive(in *pb.ChatEvent) error {
 	id := in.GetConversationId()
@@ -44,7 +60,7 @@ func (e *Engine) receive(in *pb.ChatEvent) error {
 		return e.receiveOwn(in, body)
 	case in.Signal && isEncrypted && !slices.Contains(contentFreeSignals, eventType):
 		return nil
-	case in.Signal, !isEncrypted && e.device.IsPlain(id) && sent.GetContent().GetEncrypted() == nil:
+	case in.Signal, !isEncrypted && e.device.IsClassified(id) && sent.GetContent().GetEncrypted() == nil:
 		e.pass(in, in.Event)
 		return nil
 	}
@@ -102,14 +118,14 @@ func (e *Engine) receiveLogged(in *pb.ChatEvent, hasCiphertext bool) error {
 		return d.Receive(id, in.Event)
 	}, func() {
 		if c := e.device.Chat(id); c != nil {
-			e.pass(in, c.Present(in.Event))
-		} else if e.device.IsPlain(id) {
+			e.pass(in, present(c, in.Event))
+		} else if e.device.IsClassified(id) {
 			e.pass(in, in.Event)
 		} else { // It makes the host sync.
 			e.pass(in, &api.Event{Type: uint32(api.EventType_EVENT_TYPE_STUB), Seq: in.Event.Seq})
 		}
 	})
-	if device.IsRefusal(err) && device.ErrorOf(err).Code != "internal" {
+	if device.IsRefusal(err) {
 		return nil // The user may have left the chat since.
 	}
 	return err

@@ -251,3 +251,56 @@ func FuzzExchangeBytes(f *testing.F) {
 		}
 	})
 }
+
+func TestRoute_AsksAgainAboutChatOfOthers(t *testing.T) {
+	t.Parallel()
+	newPhone := startServer(t)
+	ann := newPhone("ann")
+	group := createGroup(newPhone("bob"))
+	_ = ann.try("Messages.History", &api.HistoryRequest{ConversationId: group}, nil) // She is not a member yet.
+	ann.call("Groups.Join", &api.JoinRequest{ConversationId: group}, nil)
+	ann.call("Messages.Send", &api.SendRequest{ConversationId: group, RequestId: "id", Content: text("canary")}, nil)
+	ann.wantHidden("canary")
+}
+
+func TestCreateGroup_ExpectsEncryptionOnlyOnce(t *testing.T) {
+	t.Parallel()
+	ann, bob, _ := startPair(t)
+	plain := &api.CreateGroupResponse{}
+	bob.call("Groups.Create", &api.CreateGroupRequest{RequestId: "plain", Name: "Group", JoinRule: api.JoinRule_OPEN}, plain)
+	ann.call("Groups.Join", &api.JoinRequest{ConversationId: plain.ConversationId}, nil)
+	eventually(t, "the sync lists both groups", func() bool {
+		page := &api.SyncResponse{}
+		ann.call("Dialogs.Sync", &api.SyncRequest{}, page)
+		return slices.ContainsFunc(page.Dialogs, func(d *api.SyncedDialog) bool { return d.Dialog.ConversationId == plain.ConversationId })
+	})
+	ann.send(plain.ConversationId, "hello")
+}
+
+func TestRestore_ReplacesCorruptMessage(t *testing.T) {
+	t.Parallel()
+	ann, _, group := startPair(t)
+	ann.send(group, "one")
+	ann.await(group, "one")
+	ann.call("Engine.BackUp", &pb.BackUpRequest{}, nil)
+	for _, row := range ann.read("row/") {
+		ann.rows[row.Key] = []byte("corrupt")
+	}
+	ann.await(group, "?")
+	ann.call("Engine.Restore", &pb.Empty{}, nil)
+	ann.await(group, "one")
+}
+
+func TestEvidence_OmitsEditOfMessageThatWasDeletedUnread(t *testing.T) {
+	t.Parallel()
+	ann, bob, group := startPair(t)
+	seq := ann.send(group, "one")
+	edit := &api.EditResponse{}
+	ann.call("Messages.Edit", &api.EditRequest{ConversationId: group, RequestId: "edit", Seq: seq, Content: text("edited")}, edit)
+	ann.call("Messages.Revoke", &api.RevokeRequest{ConversationId: group, Seq: seq}, nil)
+	ann.send(group, "two")
+	bob.await(group, "two")
+	if err := bob.try("Engine.Evidence", &pb.MessageRequest{ConversationId: group, Seq: edit.Seq}, nil); reasonOf(err) != "message_not_found" {
+		t.Errorf("Evidence of the edit = %v, want message_not_found", err)
+	}
+}

@@ -103,8 +103,8 @@ func TestPreview_DecryptsWithReadOnlyTokenAndStoresNothing(t *testing.T) {
 	token := &api.PreviewTokenResponse{}
 	bob.call("Keys.PreviewToken", &api.PreviewTokenRequest{}, token)
 	seq := ann.send(group, "hello")
-	timed := &api.SendResponse{}
-	ann.call("Messages.Send", &api.SendRequest{ConversationId: group, RequestId: "timed", Content: text("timed"), AutoDeleteSeconds: 86400}, timed)
+	ann.call("Timers.SetAutoDelete", &api.SetAutoDeleteRequest{ConversationId: group, Seconds: 86400}, nil)
+	timed := ann.send(group, "timed")
 
 	extension := &phone{t: t, user: "bob", server: bob.server, key: bob.key, rows: maps.Clone(bob.rows), isPreview: true}
 	extension.server.Token = token.Token
@@ -115,7 +115,7 @@ func TestPreview_DecryptsWithReadOnlyTokenAndStoresNothing(t *testing.T) {
 	if !bytes.Contains(found.Message.Body, []byte("hello")) || found.Message.By != "ann" || extension.writes > 0 {
 		t.Errorf("the preview is %v, after %d writes", found, extension.writes)
 	}
-	if err := extension.try("Engine.Preview", &pb.MessageRequest{ConversationId: group, Seq: timed.Seq}, nil); reasonOf(err) != "preview_unavailable" {
+	if err := extension.try("Engine.Preview", &pb.MessageRequest{ConversationId: group, Seq: timed}, nil); reasonOf(err) != "preview_unavailable" {
 		t.Errorf("the preview of a timed message = %v, want preview_unavailable", err)
 	}
 	bob.await(group, "hello", "timed")

@@ -106,6 +106,9 @@ func (e *Engine) serve(req *pb.Request) {
 		resp = &pb.Empty{}
 	}
 	e.reply(req.GetId(), resp, err)
+	if req.GetMethod() == "Engine.StartSecretChat" || slices.ContainsFunc(req.GetConversationIds(), device.IsLocal) {
+		e.retryNow() // Secret chats send in the background, and must not wait because another chat has failed.
+	}
 }
 
 func answerEmpty(*Engine, func(proto.Message) error) (proto.Message, error) { return nil, nil }
