@@ -212,6 +212,7 @@ func TestEncryption_RepairIsOnlyForTheRoster(t *testing.T) {
 	cat.call("Groups.Join", &pb.JoinRequest{ConversationId: group}, &pb.JoinResponse{})
 	s.AwaitSettled()
 	ann.send(ann.Conversation(group), "after")
+	tamper(cat, "Encryption.Roster", func(roster *pb.RosterResponse) { roster.Since = 0 })
 	tamper(cat, "Messages.History", func(page *pb.HistoryResponse) { page.Events = slices.Insert(page.Events, 0, before) })
 	syncUntil(t, "cat has requested a repair", func() bool { return len(ann.mailbox().Envelopes) > 0 }, cat)
 	ann.sync()

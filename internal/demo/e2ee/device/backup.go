@@ -4,6 +4,7 @@ package device
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -32,7 +33,7 @@ func (d *Device) BackUp(days uint32) (result BackupResult, err error) {
 		if a, err = d.openArchive(); err != nil {
 			break
 		}
-		a.ttl = min(days, maxTimerSeconds) * uint32(day/second)
+		a.ttl = uint32(min(int64(days)*day/second, math.MaxUint32))
 		b := &backupRun{archive: a}
 		err = b.run()
 		result = b.result

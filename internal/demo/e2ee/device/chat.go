@@ -45,8 +45,11 @@ type Chat struct {
 	IsRequest   bool // the user has not accepted the chat, so its files download only when they are opened
 	Inactive    bool // the server does not list the conversation for the user
 
-	Missing []uint64 // the seqs that wait for a key or a repair
-	Repair  backoff
+	Missing    []uint64 // the seqs that wait for a key or a repair
+	Repair     backoff
+	HasNewKeys bool // since Missing was last tried
+	// RevokedBy has the authors of messages that were deleted before the device could read them.
+	RevokedBy []string
 
 	restoreState
 	Settings []byte // of a chat that the server does not list
@@ -87,7 +90,7 @@ func (d *Device) addChat(c *Chat) *Chat {
 	c.device = d
 	c.stored = []byte{}
 	d.chats[c.ID] = c
-	delete(d.plain, c.ID)
+	delete(d.verdicts, c.ID)
 	if c.Peer != "" {
 		c.checkIdentity(c.Peer)
 	}
@@ -291,7 +294,7 @@ func (c *Chat) nextWork() int64 {
 		return 0
 	case c.Refused:
 		return never
-	case c.Cursor < c.Seen || len(c.requests) > 0:
+	case c.Cursor < c.Seen || c.HasNewKeys || len(c.requests) > 0:
 		return 0
 	}
 	next := never
@@ -310,8 +313,10 @@ func (c *Chat) sync() error {
 	case c.Secret != nil:
 		return c.deliver()
 	case c.Inactive:
+		c.decryptMissing()
 		return c.checkCleared()
 	}
+	c.decryptMissing()
 	for _, step := range []func() error{c.refreshMembers, c.catchUp, c.acknowledge, c.answerRepairs, c.requestRepairs} {
 		if err := step(); IsRefusal(err) && c.device.Failure() == nil {
 			c.suspend()

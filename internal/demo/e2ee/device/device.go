@@ -64,10 +64,10 @@ type Device struct {
 	state       state
 	storedState []byte
 	chats       map[uint64]*Chat
-	touched     map[uint64]*Chat // the chats that may have changed
-	changed     map[uint64]bool  // the chats that have changed since Changes
-	events      []LocalEvent     // since Changes
-	plain       map[uint64]bool  // the conversations that may be unencrypted
+	touched     map[uint64]*Chat   // the chats that may have changed
+	changed     map[uint64]bool    // the chats that have changed since Changes
+	events      []LocalEvent       // since Changes
+	verdicts    map[uint64]verdict // of the conversations that are not pinned
 	inbound     map[string]*inboundSession
 	retries     map[string]*retry // by user ID
 	deadlines   []*deadline       // sorted; nil until they are loaded
@@ -107,16 +107,16 @@ func Open(cfg Config) (*Device, error) {
 		return nil, err
 	}
 	d := &Device{
-		host:    cfg.Host,
-		store:   s,
-		user:    cfg.User,
-		state:   state{User: cfg.User},
-		chats:   map[uint64]*Chat{},
-		touched: map[uint64]*Chat{},
-		changed: map[uint64]bool{},
-		plain:   map[uint64]bool{},
-		inbound: map[string]*inboundSession{},
-		retries: map[string]*retry{},
+		host:     cfg.Host,
+		store:    s,
+		user:     cfg.User,
+		state:    state{User: cfg.User},
+		chats:    map[uint64]*Chat{},
+		touched:  map[uint64]*Chat{},
+		changed:  map[uint64]bool{},
+		verdicts: map[uint64]verdict{},
+		inbound:  map[string]*inboundSession{},
+		retries:  map[string]*retry{},
 	}
 	s.get(stateKey, &d.state)
 	if d.state.User != cfg.User {

@@ -58,8 +58,8 @@ func ErrorOf(err error) *Error {
 
 func hasReason(err error, reason string) bool { return err != nil && ErrorOf(err).Reason == reason }
 
-// temporaryCodes are caused by the network, the device or the session, and not by the request.
-var temporaryCodes = []string{"offline", "exhausted", "overloaded", "unknown", "blocked", "storage", "unauthorized", "restricted"}
+// temporaryCodes are caused by the network, the server, the device or the session, and not by the request.
+var temporaryCodes = []string{"offline", "exhausted", "overloaded", "unknown", "internal", "blocked", "storage", "unauthorized", "restricted"}
 
 // IsRefusal reports whether an error is a permanent failure of a request.
 func IsRefusal(err error) bool {

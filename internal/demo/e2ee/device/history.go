@@ -70,11 +70,7 @@ func (c *Chat) addPayload(r *row, p *payload) {
 		c.addChange(r, p)
 		return
 	}
-	if r.Edit == nil {
-		r.Content = encodeProto(p.content)
-	}
-	r.ReplyTo = p.ReplyTo
-	r.Forwarded = p.Forwarded
+	r.setMessage(p)
 	for _, seq := range e.Changes {
 		if change := c.row(seq); change != nil && r.ID != "" {
 			r.apply(change, parsePayload([]byte(change.Payload)))
@@ -83,9 +79,18 @@ func (c *Chat) addPayload(r *row, p *payload) {
 	c.putRow(r)
 }
 
+func (r *row) setMessage(p *payload) {
+	if r.Edit == nil {
+		r.Content = encodeProto(p.content)
+	}
+	r.ReplyTo = p.ReplyTo
+	r.Forwarded = p.Forwarded
+}
+
 func (c *Chat) addChange(change *row, p *payload) {
 	e := c.entry(p.Target)
-	if e.Deleted {
+	isOfRevoked := e.Seq == 0 && len(c.Missing) == 0 && p.Type == "edit" && slices.Contains(c.RevokedBy, change.By)
+	if e.Deleted || isOfRevoked {
 		c.putRow(change.bare())
 		return
 	}

@@ -117,6 +117,7 @@ func (c *Chat) refreshMembers() error {
 		return nil
 	}
 	c.needsRoster = false
+	c.roster = nil // It may have been in flight when the change was announced.
 	_, err := c.currentRoster()
 	if err == nil && c.Peer != "" {
 		err = c.fetchMemberKeys()

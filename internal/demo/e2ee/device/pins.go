@@ -14,6 +14,16 @@ import (
 // maxExpectedGroups limits the names of groups that were asked for, but have not appeared.
 const maxExpectedGroups = 100
 
+// A verdict is what the device knows about a conversation that it has not pinned.
+type verdict int
+
+const (
+	unknown     verdict = iota
+	foreign             // the user is not a member, as in a thread, but may become one
+	probedPlain         // the server has said that it is not encrypted
+	listedPlain         // it has also appeared in the user's dialogs
+)
+
 // erasedUser is the peer of every direct conversation with an erased account.
 const erasedUser = "(deleted)"
 
@@ -36,7 +46,7 @@ func (d *Device) adoptPolicy(encrypt bool) error {
 		d.state.PlainPeers = append(d.state.PlainPeers, peers...)
 	}
 	if encrypt && !d.state.EncryptDirects {
-		clear(d.plain)
+		clear(d.verdicts)
 	}
 	d.state.KnowsPolicy = true
 	d.state.EncryptDirects = d.state.EncryptDirects || encrypt
@@ -65,15 +75,18 @@ func isConversationID(id uint64) bool { return id > 0 && id <= maxSafeInteger }
 // It returns the chat, or nil if the conversation may be unencrypted.
 func (d *Device) Observe(dialog *api.DialogItem) *Chat {
 	id := dialog.GetConversationId()
+	name := strings.TrimSpace(dialog.GetInfo().GetName())
 	if c := d.chats[id]; c != nil || !isConversationID(id) {
+		if c != nil && c.Peer == "" && c.Name == "" && c.Seen == 0 { // It is the group that CreateGroup has pinned.
+			d.state.ExpectedGroups = without(d.state.ExpectedGroups, name)
+		}
 		return c
 	}
 	last := &api.MessageSent{}
-	name := strings.TrimSpace(dialog.Info.GetName())
 	confirmed := dialog.Info.GetEncrypted() || eventBody(dialog.State.GetLast(), last) && last.Content.GetEncrypted() != nil
-	expected := !d.plain[id] && dialog.Peer == "" && slices.Contains(d.state.ExpectedGroups, name)
+	expected := d.verdicts[id] != listedPlain && dialog.Peer == "" && slices.Contains(d.state.ExpectedGroups, name)
 	if !confirmed && !expected && !d.requiresDirect(dialog.Peer) {
-		d.plain[id] = true
+		d.verdicts[id] = listedPlain
 		return nil
 	}
 	if expected {
@@ -90,31 +103,39 @@ func (d *Device) pin(id uint64, peer string, confirmed bool) *Chat {
 }
 
 // IsPlain reports whether the device knows that a conversation may be unencrypted. It is read-only.
-func (d *Device) IsPlain(id uint64) bool { return d.plain[id] }
+func (d *Device) IsPlain(id uint64) bool { return d.verdicts[id] >= probedPlain }
 
-// Classify finds out whether a conversation that the device has not seen is encrypted. If it succeeds, Chat or IsPlain
-// has the answer.
+// IsClassified reports whether Classify has succeeded for a conversation that is not pinned. It is read-only.
+func (d *Device) IsClassified(id uint64) bool { return d.verdicts[id] != unknown }
+
+// Classify finds out whether a conversation is encrypted. If it succeeds and Chat returns nil, plaintext may be sent now.
+// It asks the server each time for a conversation of which the user is not a member.
 func (d *Device) Classify(id uint64) error {
-	isKnown := func() bool { return d.chats[id] != nil || d.plain[id] }
+	isKnown := func() bool { return d.chats[id] != nil || d.IsPlain(id) }
+	if !isKnown() && !d.IsClassified(id) {
+		if err := d.Start(); err != nil {
+			return err
+		}
+		if err := d.syncDialogs(); err != nil {
+			return err
+		}
+	}
 	if isKnown() {
 		return nil
 	}
-	if err := d.Start(); err != nil {
-		return err
-	}
-	if err := d.syncDialogs(); err != nil || isKnown() {
-		return err
-	}
-	roster := &api.RosterResponse{}
-	err := d.call("Encryption.Roster", &api.RosterRequest{ConversationId: id}, roster)
+	err := d.call("Encryption.Roster", &api.RosterRequest{ConversationId: id}, &api.RosterResponse{})
 	switch {
 	case err == nil:
+		delete(d.verdicts, id)
 		return errNotSynced // A new conversation reaches the user's dialogs shortly after it is created.
+	case hasReason(err, "chat_not_encrypted"):
+		d.verdicts[id] = probedPlain
 	case IsRefusal(err):
-		d.plain[id] = true
-		return nil
+		d.verdicts[id] = foreign
+	default:
+		return err
 	}
-	return err
+	return nil
 }
 
 // OpenDirect calls Directs.Open, and pins the conversation if this device requires encryption.
@@ -179,9 +200,9 @@ func (d *Device) AllowUnencrypted(id uint64) error {
 	}
 	d.state.ExpectedGroups = without(d.state.ExpectedGroups, strings.TrimSpace(c.Name))
 	c.remove()
-	d.plain[id] = true
+	d.verdicts[id] = listedPlain
 	return nil
 }
 
 // Suspect makes Classify check a conversation again, because the server has sent ciphertext for it.
-func (d *Device) Suspect(id uint64) { delete(d.plain, id) }
+func (d *Device) Suspect(id uint64) { delete(d.verdicts, id) }

@@ -82,10 +82,15 @@ func (c *Chat) eventOf(r *row) *api.Event {
 	return newEvent(r.Seq, r.At, r.By, body)
 }
 
+// HoleAt returns an event that takes the place of another, and shows nothing.
+func HoleAt(e *api.Event) *api.Event {
+	return newEvent(e.Seq, e.At, "", &api.Hole{From: e.Seq, Through: e.Seq})
+}
+
 // Present replaces an event of the server's log with the one that an unencrypted conversation would have. It never
 // returns content that the server wrote.
 func (c *Chat) Present(e *api.Event) *api.Event {
-	hole := newEvent(e.Seq, e.At, "", &api.Hole{From: e.Seq, Through: e.Seq})
+	hole := HoleAt(e)
 	sent := &api.MessageSent{}
 	expiry := &api.MessagesExpired{}
 	switch {
@@ -277,7 +282,7 @@ type Evidence struct {
 // Evidence returns the payload of a message.
 func (c *Chat) Evidence(seq uint64) (Evidence, error) {
 	switch r := c.row(seq); {
-	case r == nil || r.Payload == "":
+	case r == nil || r.Payload == "" || r.Hidden:
 		return Evidence{}, errNoMessage
 	case r.Edit != nil:
 		return Evidence{uint64(r.Edit.Seq), r.Edit.Payload, r.Edit.Key}, nil

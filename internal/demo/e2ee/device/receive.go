@@ -16,6 +16,8 @@ const (
 	ackDelay = second
 	// repairDelay gives a missing key time to arrive before the author is asked for a repair.
 	repairDelay = second
+	// maxMissing limits the messages of a chat that wait for a repair. Later ones stay placeholders.
+	maxMissing = 10_000
 	// maxInbound limits the Megolm sessions in memory.
 	maxInbound = 256
 )
@@ -189,7 +191,7 @@ func (c *Chat) receiveMessage(e *api.Event, refreshed map[string]bool) error {
 		c.accept(r, *plain)
 		return nil
 	}
-	if r.Status == waiting {
+	if r.Status == waiting && len(c.Missing) < maxMissing {
 		c.Missing = append(c.Missing, r.Seq)
 		c.Repair = backoff{Next: c.device.now() + repairDelay}
 	}
@@ -206,6 +208,7 @@ func (c *Chat) openMessage(e *api.Event, sent *api.MessageSent, refreshed map[st
 	switch {
 	case sent.Revoked:
 		r.Revoked = true
+		c.RevokedBy = with(c.RevokedBy, r.By)
 		return r, nil, nil
 	case isAuthorValid && sent.Content.GetCall() != nil: // It is the only content that the server may write, and has no text.
 		r.Content = encodeProto(&api.Content{Type: sent.Content.Type})
@@ -307,7 +310,7 @@ func (d *Device) receiveRoomKey(sender peerDevice, key roomKey) {
 	}
 	d.store.put(name, inboundSession{session})
 	if c := d.chats[id]; c != nil && len(c.Missing) > 0 {
-		d.chat(id).decryptMissing(sender.User)
+		d.chat(id).HasNewKeys = true
 	}
 }
 

@@ -38,13 +38,14 @@ func (c *Chat) waitingRows() (rows []*row) {
 	return rows
 }
 
-// decryptMissing tries an author's placeholders again.
-func (c *Chat) decryptMissing(author string) {
+// decryptMissing tries the placeholders again, if keys have arrived.
+func (c *Chat) decryptMissing() {
+	if !c.HasNewKeys {
+		return
+	}
+	c.HasNewKeys = false
 	for _, r := range c.waitingRows() {
-		if r.By != author {
-			continue
-		}
-		if plain := c.decrypt(author, r.Ciphertext); plain != nil {
+		if plain := c.decrypt(r.By, r.Ciphertext); plain != nil {
 			c.fill(r, *plain)
 		}
 	}

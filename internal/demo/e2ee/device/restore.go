@@ -85,15 +85,15 @@ func (d *Device) lacks(i item) bool {
 	if i.Piece != nil {
 		return !d.IsKept(i.Piece.Ref) && !d.isDeleted(i)
 	}
-	holder, _ := d.holderOf(i)
-	return holder == nil
+	holder, e := d.holderOf(i)
+	return holder == nil || !e.Deleted && cmp.Or(holder.row(e.Seq), &row{}).Status == damaged
 }
 
 // importMessages returns the number of messages that were new to this device.
 func (d *Device) importMessages(content *part) (added int) {
 	for _, chat := range content.chats {
 		if d.chats[chat.ID] == nil {
-			d.addChat(&Chat{ID: chat.ID, Peer: chat.Peer, Name: chat.Name, Inactive: !d.plain[chat.ID], needsRoster: true}).requestReload()
+			d.addChat(&Chat{ID: chat.ID, Peer: chat.Peer, Name: chat.Name, Inactive: !d.IsPlain(chat.ID), needsRoster: true}).requestReload()
 		}
 	}
 	for _, e := range content.entries {
@@ -111,7 +111,7 @@ func (d *Device) importMessages(content *part) (added int) {
 }
 
 func (c *Chat) importRow(from *portableRow) {
-	r := &row{Seq: uint64(from.Seq), At: from.At, By: from.By, Commitment: from.Commitment, Payload: from.Payload, Key: from.Key}
+	r := from.row(uint64(from.Seq))
 	r.merge(from)
 	local := c.row(r.Seq)
 	isPlaceholder := local != nil && local.Status != "" && (local.Status == damaged || slices.Equal(local.Commitment, r.Commitment))
@@ -137,10 +137,27 @@ func (c *Chat) importRow(from *portableRow) {
 }
 
 func (c *Chat) mergeChanges(known entry, from *portableRow) {
-	if r := c.row(known.Seq); !known.Deleted && r != nil && r.By == from.By && r.Payload != "" && r.merge(from) {
+	r := c.row(known.Seq)
+	if known.Deleted || r == nil || known.By != from.By {
+		return
+	}
+	isDamaged := r.Status == damaged
+	if isDamaged { // Its entry and its files are still stored.
+		p := parsePayload([]byte(from.Payload))
+		r = from.row(known.Seq)
+		r.ID = p.ID
+		r.Files = refsOf(p.content)
+		r.setMessage(p)
+	}
+	if r.Payload != "" && r.merge(from) || isDamaged {
 		c.putRow(r)
 		c.requestReload()
 	}
+}
+
+// row returns a message without its edit and reactions.
+func (p *portableRow) row(seq uint64) *row {
+	return &row{Seq: seq, At: p.At, By: p.By, Commitment: p.Commitment, Payload: p.Payload, Key: p.Key}
 }
 
 // merge copies the later edit and reactions from another copy of a message. It reports whether there were any.
