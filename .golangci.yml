@@ -24,7 +24,7 @@ linters:
       - path: _test\.go
         text: ST1001
       # These are deprecated because they are not post-quantum. Clients' keys and stored key shares depend on them.
-      - path: ^internal/demo/e2ee/
+      - path: ^(internal/demo|sdk/go)/e2ee/
         text: SA1019.*X25519
       - path: ^storage/keyring/shares
         text: SA1019.*(Ristretto255|Feldman)

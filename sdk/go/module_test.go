@@ -3,7 +3,6 @@ package kith
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"io"
 	"os"
 	"os/exec"
@@ -15,6 +14,8 @@ import (
 	"time"
 
 	"kith.example/sdk/go/api"
+
+	"kith.example/sdk/go/internal/testserver"
 )
 
 // modulePath stays correct if the repository is renamed.
@@ -109,19 +110,7 @@ func TestSend_RefusesPlaintextToEncryptedChat(t *testing.T) {
 
 // startServer starts the binary in TEST_KITH_BIN.
 func startServer(t *testing.T) (url string, token func(user string) string) {
-	binary := os.Getenv("TEST_KITH_BIN")
-	dir := t.TempDir()
-	if binary == "" {
-		t.Skip("TEST_KITH_BIN is not set; run make test")
-	}
-	must(t, os.WriteFile(filepath.Join(dir, "kith.toml"), []byte(`
-		log.level = "error"
-		listen = { ws = "127.0.0.1:0", internal = "127.0.0.1:0" }
-		storage.min_free_bytes = 0
-		tenants.main.profile = "dev"`), 0o600))
-	var urls struct{ HTTP string }
-	must(t, json.NewDecoder(start(t, command(t, dir, binary, "serve", "-c", "kith.toml", "--json"))).Decode(&urls))
-	return urls.HTTP, func(user string) string { return output(t, command(t, dir, binary, "token", "-c", "kith.toml", user)) }
+	return testserver.Start(t)
 }
 
 func openOnline(t *testing.T, url, token string) *Client {

@@ -394,3 +394,27 @@ scenarios:
       - open: {hours: 48}
       - watch: {on: cat, chat: $direct.chat}
       - expect: {on: cat, chat: $direct.chat, messages: [hello]}
+
+  - name: receipt-overtakes-sync
+    checks: [K1]
+    steps:
+      - start
+      - server: {method: Directs.Open, request: {user_id: $ann}}
+      - open_direct: {user: $bob, as: direct}
+      - watch: {chat: $direct.chat}
+      - send: {chat: $direct.chat, text: one}
+      - flush
+      - expect: {chat: $direct.chat, messages: [one]}
+      - close
+      - cut
+      - server: {user: $ann, method: Dialogs.SetPinned, request: {conversation_id: $direct.chat, place: 1}}
+      - fault: {method: Dialogs.Sync, action: hold_reply}
+      - open
+      - watch: {chat: $direct.chat}
+      - await_faults
+      - wait: {seconds: 1} # The engine and the SDK must both have asked.
+      - server: {method: Receipts.MarkRead, request: {conversation_id: $direct.chat, seq: 2}}
+      - expect: {chat: $direct.chat, status: syncing, receipts: {one: read}}
+      - repair
+      - expect: {status: online}
+      - expect: {chat: $direct.chat, receipts: {one: read}}

@@ -19,7 +19,7 @@ tenants.main.profile = "dev"
 
 // Start runs the program in TEST_KITH_BIN until the test ends, with further lines of configuration. It returns the
 // server's URL, and a function that signs a user's token.
-func Start(t testing.TB, settings ...string) (url string, token func(user string, flags ...string) string) {
+func Start(t testing.TB, settings ...string) (url string, token func(user string) string) {
 	binary := os.Getenv("TEST_KITH_BIN")
 	if binary == "" {
 		t.Skip("TEST_KITH_BIN is not set; run make test")
@@ -44,8 +44,8 @@ func Start(t testing.TB, settings ...string) (url string, token func(user string
 	t.Cleanup(func() { _ = server.Wait() }) // The process is killed when the test ends.
 	var urls struct{ HTTP string }
 	must(json.NewDecoder(stdout).Decode(&urls))
-	return urls.HTTP, func(user string, flags ...string) string {
-		out, err := command(append([]string{"token", user}, flags...)...).Output()
+	return urls.HTTP, func(user string) string {
+		out, err := command("token", user).Output()
 		must(err)
 		return strings.TrimSpace(string(out))
 	}
