@@ -347,6 +347,9 @@ func (c *Client) clearMemory(keepOutbox bool) {
 	defer c.store.Unlock()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.owner.User != "" && c.owner.Tenant != unknownTenant {
+		c.erasedOwner = c.owner
+	}
 	if keepOutbox {
 		c.stopEngine()
 		c.dropCache()

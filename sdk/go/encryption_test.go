@@ -128,3 +128,22 @@ func createEncryptedGroup(ctx context.Context, t *testing.T, owner, member *Clie
 	})
 	return group.ConversationId
 }
+
+func TestOpen_ErasesStoreOfDeviceThatWasSignedOutMeanwhile(t *testing.T) {
+	url, token := startServer(t)
+	directory := t.TempDir()
+	opts := Options{URL: url, Token: token("ann"), Storage: &MemoryStorage{}, Encryption: encryptionIn(directory, 1)}
+	must(t, openReady(t, opts).Close())
+
+	opts.Token = ""
+	opts.GetToken = func(context.Context) (string, error) {
+		return "", &Error{Code: CodeUnauthorized, Reason: "refresh_token_reused"}
+	}
+	c, err := Open(t.Context(), opts)
+	must(t, err)
+	await(t, c.Status(), func(s Status) bool { return s == SignedOut })
+	must(t, c.Close())
+	if left, _ := os.ReadDir(directory); len(left) > 0 {
+		t.Errorf("the store has %v", left)
+	}
+}

@@ -15,7 +15,7 @@ import (
 // encryptionState is a client's side of the engine. Client.mu guards it.
 type encryptionState struct {
 	engine      *engineHost // the latest, which may have stopped; nil until an owner is known
-	engineOwner identity
+	erasedOwner identity    // whose store eraseEngineStore deletes, even if no engine has run
 	device      *enginepb.DeviceStatus
 	encrypted   map[uint64]*enginepb.ChatUpdate // by chat, the engine's latest update
 
@@ -48,7 +48,6 @@ func (c *Client) startEngine() *engineHost {
 	folder := engineFolder(opts.Directory, c.owner)
 	h := newEngineHost(context.WithValue(c.ctx, internalCallKey{}, true), c, c.opts.Now)
 	c.engine = h
-	c.engineOwner = c.owner
 	openStore := func() (*engineStore, error) {
 		if previous != nil {
 			<-previous.closed
@@ -80,14 +79,16 @@ func (c *Client) stopEngine() {
 func (c *Client) eraseEngineStore() error {
 	c.mu.Lock()
 	h := c.engine
-	owner := c.engineOwner
+	owner := c.erasedOwner
 	c.mu.Unlock()
-	if h == nil {
+	if c.opts.Encryption == nil || owner.User == "" {
 		return nil
 	}
-	h.jobs.Wait()
-	if hasReason(h.failure, reasonStoreInUse) {
-		return h.failure
+	if h != nil {
+		h.jobs.Wait()
+		if hasReason(h.failure, reasonStoreInUse) {
+			return h.failure
+		}
 	}
 	return storageError(os.RemoveAll(engineFolder(c.opts.Encryption.Directory, owner)))
 }

@@ -151,7 +151,7 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
   function block(item: OutboxItem): boolean {
     blocked.add(laneOf(item));
     cancelBlockedRetry ??= timers.after(blockedRetry, resumeBlocked);
-    void replace({ ...item, held: true, sentAt: undefined });
+    if (!get(item.id)?.error) void replace({ ...item, held: true, sentAt: undefined });
     return isBlocked(item);
   }
 
@@ -210,12 +210,13 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
             sentAt: ctx.serverNow(),
             ...(fields && 'then' in fields ? await fields : fields),
           };
+          if (get(item.id)?.error) continue;
           if (policy.storeBeforeSend && get(item.id)) {
             await storage.write([[`outbox:${item.id}`, item]]);
-            update(item);
+            if (!get(item.id)?.error) update(item);
           } else void replace(item);
         }
-        if (!items.value.includes(item)) continue; // Discarded during the await.
+        if (!items.value.includes(item)) continue; // Discarded or failed during the await.
         if (ctx.serverNow() - item.sentAt! > retryWindow && !policy.retryExpired?.(item))
           throw await ctx.toError({ code: 'expired', reason: reasonExpired, detail: 'the request may have been sent' });
         succeed(item, await send(item));

@@ -198,3 +198,37 @@ test('a group that the user has left keeps its messages, and an ended secret cha
   await ann.encryption.closeSecretChat(secret);
   await until(false, () => ann.kith.chats.value.some(({ id }) => id < 0));
 });
+
+test('a direct chat from before the policy is usable once allowed, but its queued message is not sent', async (t) => {
+  const earlier = await Server.start(...encryptionSettings);
+  t.after(() => earlier.stop());
+  const [ann, bob] = [earlier.token('ann', 'phone'), earlier.token('bob', 'phone')];
+  const { conversation_id: chat } = await earlier.call(bob, 'Directs.Open', { user_id: 'ann' });
+  await earlier.call(ann, 'Directs.Open', { user_id: 'bob' });
+  earlier.settings.push(encryptDirects);
+  await earlier.killAndRestart();
+
+  const { KithClient } = await load('node/index.js');
+  const encryption = (await platforms.node(join(root, 'allowed'))).create();
+  const kith = await KithClient.open({ url: `http://127.0.0.1:${earlier.port}`, token: ann, plugins: [encryption] });
+  t.after(() => kith.close());
+  await until(true, () => encryption.chats.value.get(chat)?.block?.canAllow);
+  await kith.sendFile(chat, randomBytes(3_000_000), { name: 'queued' });
+  await encryption.allowUnencrypted(chat);
+  await kith.send(chat, 'plain');
+  await earlier.call(bob, 'Messages.Send', { conversation_id: chat, content: { text: { text: 'reply' } } });
+  await earlier.call(ann, 'Dialogs.SetPinned', { conversation_id: chat, place: 1 });
+  await until(
+    true,
+    () =>
+      kith.chats.value[0]?.dialog.settings?.pinned &&
+      !kith.chats.value[0].encrypted &&
+      kith.outbox.items.value.length === 1,
+  );
+  assert.equal(kith.outbox.items.value[0].error.reason, 'encryption_refused');
+  const { events } = await earlier.call(bob, 'Messages.History', { conversation_id: chat });
+  assert.deepEqual(events.flatMap(({ body }) => body.content?.text?.text ?? body.content?.file?.name ?? []).sort(), [
+    'plain',
+    'reply',
+  ]);
+});

@@ -14,7 +14,8 @@ const inMemory = new WeakMap<KithClient, Storage>();
 function useDraftStorage(chatId: number): Storage {
   const client = useKith();
   if (!inMemory.has(client)) inMemory.set(client, memoryStorage());
-  return useChat(chatId)?.encrypted ? inMemory.get(client)! : client.storage;
+  const isEncrypted = useChat(chatId)?.encrypted || client.core.encrypted.has(chatId); // A hidden chat is not listed.
+  return isEncrypted ? inMemory.get(client)! : client.storage;
 }
 
 /** useDraft is like useState. `initial` applies unless there is a stored draft. Remount it for another chat. */

@@ -192,7 +192,7 @@ export const defaultStrings = {
     `Block ${name}? They won’t be able to message you directly. In a group, you’ll see their messages until you leave it.`,
   blocked: 'You blocked this user.',
   report: 'Report',
-  reportDiscloses: 'Moderators will see this message’s text.',
+  reportDiscloses: 'Moderators can see this message, including its files.',
   reportQuestion: 'Why are you reporting this?',
   reportReasons: {
     SPAM: 'Spam',

@@ -38,7 +38,7 @@ var engineMethods = map[string]handler{
 		d.AcknowledgeMembers(req.ConversationId, req.UserIds)
 		return nil
 	}),
-	"Engine.AllowUnencrypted": acts(func(d *device.Device, req *pb.ChatRequest) error { return d.AllowUnencrypted(req.ConversationId) }),
+	"Engine.AllowUnencrypted": handle(allowUnencrypted),
 
 	"Engine.StartSecretChat": writes(func(d *device.Device, req *pb.UserRequest) (proto.Message, error) {
 		id, err := d.StartSecretChat(req.UserId)
@@ -72,5 +72,16 @@ func search(e *Engine, req *pb.LocalSearchRequest) (proto.Message, error) {
 			resp.Messages = append(resp.Messages, &pb.FoundMessage{ConversationId: found.Chat, Message: found.Event})
 		}
 		return nil
+	})
+}
+
+// allowUnencrypted tells the host before it stores the decision, so that a crash cannot let queued messages pass.
+func allowUnencrypted(e *Engine, req *pb.ChatRequest) (proto.Message, error) {
+	return nil, e.change(func(d *device.Device) error {
+		err := d.AllowUnencrypted(req.ConversationId)
+		if err == nil {
+			e.publishChat(req.ConversationId, nil, false)
+		}
+		return err
 	})
 }

@@ -1,6 +1,7 @@
 // Puts the native engine between a client and its connection.
 
 import type { KithClient } from '../client.ts';
+import { staysOnDevice } from '../encrypted-calls.ts';
 import { withEpoch, withoutLocalTargets } from '../epoch.ts';
 import type { KithError } from '../errors.ts';
 import type { Method } from '../methods.ts';
@@ -51,6 +52,12 @@ export async function attach(kith: KithClient, runtime: Runtime, state: State): 
 
   async function route(method: Method, request: object, send = () => kith.callServer(method, request as never)) {
     const response = await ask(method, withEpoch(method, withoutLocalTargets(request), kith.epoch));
+    if (!response && staysOnDevice(method, request, core.encrypted.has))
+      throw await core.toError({
+        code: 'denied',
+        reason: 'encryption_refused',
+        detail: 'the chat is shown as encrypted',
+      });
     if (method === 'Dialogs.Sync') markLeft(state, response ?? {});
     // The events that arrive before a reply must be applied before it.
     return response ?? send().finally(async () => (await opened).idle());

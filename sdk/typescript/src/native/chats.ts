@@ -37,6 +37,7 @@ export function applyChatUpdate(core: Core, state: State, update: ChatUpdate) {
   if (removed) {
     chats.delete(id);
     state.chats.value = chats;
+    if (id > 0 && before?.peer) encrypted.setDirects(false, [before.peer]); // The next sync must not pin it again.
     return remove(core, id);
   }
   const dialog = local?.left ? undefined : local?.dialog;
