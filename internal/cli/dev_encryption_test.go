@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"testing"
 
@@ -30,11 +31,13 @@ func TestDemo_UsersAnswerInEncryptedChats(t *testing.T) {
 		over.Go(func() { town.Run(live) })
 		t.Cleanup(over.Wait)
 
+		var direct []*e2ee.Chat
 		servertest.Eventually(t, "ann is greeted", func() bool {
 			must(t, ann.Sync(t.Context()))
-			return len(ann.Conversations()) == 1 && len(ann.Conversations()[0].Messages()) > 0
+			direct = slices.DeleteFunc(ann.Chats(), func(c *e2ee.Chat) bool { return c.State().Secret != nil })
+			return len(direct) == 1 && len(direct[0].Messages()) > 0
 		})
-		wantAnswer(t, ann, ann.Conversations()[0])
+		wantAnswer(t, ann, direct[0])
 		secret, err := ann.StartSecretChat("lev")
 		must(t, err)
 		wantAnswer(t, ann, secret)
@@ -55,7 +58,7 @@ func wantAnswer(t *testing.T, d *e2ee.Device, chat *e2ee.Chat) {
 		must(t, d.Sync(t.Context()))
 		return len(chat.Messages()) >= want
 	})
-	if got := chat.Messages()[want-1]; got.Content.GetText().GetText() != "Hello yourself!" || got.Untrusted {
+	if got := chat.Messages()[want-1]; got.Content.GetText().GetText() != "Hello yourself!" || len(chat.State().ChangedUsers) > 0 {
 		t.Errorf("the answer is %+v", got)
 	}
 }

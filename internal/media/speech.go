@@ -61,13 +61,6 @@ func SpeechOf(r io.ReaderAt, size int64) (Speech, error) {
 	return s, nil
 }
 
-func lengthOf(samples, hertz int64) time.Duration {
-	if hertz == 0 {
-		return 0
-	}
-	const longest = 1e6 // in seconds; prevents overflow
-	return time.Duration(min(float64(samples)/float64(hertz), longest) * float64(time.Second))
-}
 
 // mp3Frames returns an MP3 file's audio frames, without its leading and trailing tags.
 func mp3Frames(file []byte) Speech {

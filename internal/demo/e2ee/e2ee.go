@@ -15,7 +15,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"io"
 	"maps"
 	"slices"
 	"time"
@@ -171,8 +170,8 @@ func (d *Device) SafetyNumber(ctx context.Context, user string) (string, error) 
 // Upload encrypts and uploads a file, with any metadata that it has.
 func (d *Device) Upload(ctx context.Context, file []byte, mime string) (*pb.Media, error) {
 	d.host.ctx = ctx
-	return d.Device.Upload(rand.Text(), func() (io.Reader, int64, string, error) {
-		return bytes.NewReader(file), int64(len(file)), mime, nil
+	return d.Device.Upload(rand.Text(), func() (device.Plaintext, error) {
+		return device.Plaintext{Reader: bytes.NewReader(file), Size: int64(len(file)), Mime: mime}, nil
 	})
 }
 

@@ -26,7 +26,7 @@ var packageCopies = []packageCopy{
 	{from: engineInternals + "ratchet", to: "internal/demo/e2ee/ratchet"},
 	{from: engineInternals + "device", to: "internal/demo/e2ee/device", except: []string{"api.go"}},
 	{from: "internal/media", to: engineInternals + "media", only: strings.Fields(`color.go container.go exif.go frames.go gif.go heif.go
-		image_parse.go jpeg.go matroska.go mp4.go ogg.go png.go samples.go sniff.go source.go tags.go video.go webp.go`)},
+		image_parse.go jpeg.go matroska.go mp4.go mp4_properties.go ogg.go png.go samples.go sniff.go source.go tags.go video.go webp.go`)},
 }
 
 // copiedImports makes a copy in the server's module use that module's packages.

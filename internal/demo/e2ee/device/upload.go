@@ -4,6 +4,7 @@ package device
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"io"
 	"math/bits"
@@ -26,17 +27,59 @@ var ErrFileTooLarge = newError("too_large", "file_too_large", "encrypted files a
 
 // An upload is the row with the progress of Upload.
 type upload struct {
-	Name    string
-	Started int64
-	Size    int64 // of the ciphertext; 0 until the host's file is complete
-	Key     FileKey
-	Mime    string
-	Ref     string
-	IsDone  bool
+	Name       string
+	Started    int64
+	Size       int64 // of the ciphertext; 0 until the host's file is complete
+	Key        FileKey
+	Mime       string
+	Ref        string
+	IsDone     bool
+	Properties Properties `json:",omitzero"`
 }
 
-// A Source returns a file's content without metadata, with its size and MIME type. It must not use the Device.
-type Source func() (content io.Reader, size int64, mime string, err error)
+// A Plaintext is a file to upload, without its metadata.
+type Plaintext struct {
+	io.Reader
+	Size int64
+	Mime string
+	Properties
+}
+
+// A Source opens a file to upload. It must not use the Device.
+type Source func() (Plaintext, error)
+
+// Properties are what the server would add to a message with an unencrypted photo, video or sound. Zero means unknown.
+type Properties struct {
+	Width      uint32
+	Height     uint32
+	DurationMs uint32
+}
+
+// fillIn completes the parts of some content that show a file. It keeps the values that the app has set.
+func (p Properties) fillIn(c *api.Content, ref string) {
+	images := []*api.Image{c.GetImage(), c.GetVideo().GetPoster()}
+	videos := []*api.Video{c.GetVideo()}
+	for _, item := range c.GetAlbum().GetItems() {
+		images = append(images, item.GetImage(), item.GetVideo().GetPoster())
+		videos = append(videos, item.GetVideo())
+	}
+	for _, image := range images {
+		if image.GetMedia().GetRef() == ref && image.Width == 0 {
+			image.Width = p.Width
+			image.Height = p.Height
+		}
+	}
+	for _, video := range videos {
+		if video.GetMedia().GetRef() == ref {
+			video.Width = cmp.Or(video.Width, p.Width)
+			video.Height = cmp.Or(video.Height, p.Height)
+			video.DurationMs = cmp.Or(video.DurationMs, p.DurationMs)
+		}
+	}
+	if voice := c.GetVoice(); voice.GetMedia().GetRef() == ref {
+		voice.DurationMs = cmp.Or(voice.DurationMs, p.DurationMs)
+	}
+}
 
 // Upload encrypts and uploads a file, keeps it on the device, and returns the Media for a message. A call with the same
 // ID continues the work. Calls for one ID must not overlap.
@@ -55,7 +98,7 @@ func (d *Device) Upload(id string, open Source) (*api.Media, error) {
 		if err := d.transfer(key, u); err != nil {
 			return nil, err
 		}
-		d.putFile(&storedFile{Ref: u.Ref, Key: u.Key, Name: u.Name, IsKept: true})
+		d.putFile(&storedFile{Ref: u.Ref, Key: u.Key, Name: u.Name, Properties: u.Properties, IsKept: true})
 		u.Key = FileKey{Bytes: u.Key.Bytes} // The key must not outlive the message.
 		u.IsDone = true
 		d.store.put(key, u)
@@ -65,10 +108,11 @@ func (d *Device) Upload(id string, open Source) (*api.Media, error) {
 
 // encrypt pads a file, and writes its ciphertext to the host's file.
 func (u *upload) encrypt(host Host, open Source) error {
-	whole, size, mime, err := open()
+	whole, err := open()
 	if err != nil {
 		return err
 	}
+	size := whole.Size
 	content := &io.LimitedReader{R: whole, N: size}
 	if size > MaxFileBytes {
 		return ErrFileTooLarge
@@ -91,7 +135,8 @@ func (u *upload) encrypt(host Host, open Source) error {
 		return newError("invalid", "file_changed", "the file changed before it was encrypted")
 	}
 	u.Size = written
-	u.Mime = mime
+	u.Mime = whole.Mime
+	u.Properties = whole.Properties
 	u.Key = FileKey{Key: identity.String(), SHA256: hash.Sum(nil), Bytes: size}
 	return nil
 }

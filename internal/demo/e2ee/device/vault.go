@@ -17,9 +17,10 @@ import (
 
 // The vault's items. See docs/encryption-protocol.md.
 const (
-	linkItem     = "link"
-	keySavedItem = "recovery-key-saved"
-	backupItem   = "backup"
+	linkItem           = "link"
+	keySavedItem       = "recovery-key-saved"
+	backupItem         = "backup"
+	backupSettingsItem = "settings/backup"
 
 	linkTTLSeconds = 600
 )

@@ -7,15 +7,8 @@ import (
 	"kith.example/sdk/go/e2ee/internal/device"
 )
 
-// defaultBackupDays is how long the server keeps a backup.
-const defaultBackupDays = 90
-
 func backUp(e *Engine, req *pb.BackUpRequest) (proto.Message, error) {
-	days := uint32(defaultBackupDays)
-	if req.Days != nil {
-		days = *req.Days
-	}
-	return e.useBackup(func(d *device.Device) (device.BackupResult, error) { return d.BackUp(days) })
+	return e.useBackup(func(d *device.Device) (device.BackupResult, error) { return d.BackUp(req.Days) })
 }
 
 func restore(e *Engine, _ *pb.Empty) (proto.Message, error) {

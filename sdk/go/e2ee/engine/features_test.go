@@ -146,3 +146,53 @@ func TestSearch_IgnoresCaseAndAccents(t *testing.T) {
 		t.Errorf("the author is %q, want ann", verified.UserId)
 	}
 }
+
+func TestSend_AddsSizeOfPhoto(t *testing.T) {
+	t.Parallel()
+	ann, bob, group := startPair(t)
+	var photo bytes.Buffer
+	must(t, jpeg.Encode(&photo, image.NewGray(image.Rect(0, 0, 30, 60)), nil))
+	ann.files["photo"] = photo.Bytes()
+	uploaded := &pb.UploadResponse{}
+	ann.call("Engine.Upload", &pb.UploadRequest{ConversationId: group, RequestId: "id", Source: "photo", Bytes: uint64(photo.Len()), Media: true}, uploaded)
+	content := &api.Content{Type: &api.Content_Image{Image: &api.Image{Media: &api.Media{Ref: uploaded.Ref, Mime: uploaded.Mime}}}}
+	ann.call("Messages.Send", &api.SendRequest{ConversationId: group, RequestId: "id", Content: content}, nil)
+	bob.await(group, "")
+	sent := &api.MessageSent{}
+	must(t, proto.Unmarshal(bob.chats[group].Last.Body, sent))
+	if got := sent.Content.GetImage(); got.GetWidth() != 30 || got.GetHeight() != 60 {
+		t.Errorf("the image is %v, want 30 × 60", got)
+	}
+}
+
+func TestBackUp_KeepsChosenLifetime(t *testing.T) {
+	t.Parallel()
+	ann := startServer(t)("ann")
+	for _, c := range []struct {
+		days *uint32
+		want time.Duration
+	}{{nil, 90}, {new(uint32(7)), 7}, {nil, 7}, {new(uint32(0)), 0}, {nil, 0}} {
+		ann.call("Engine.BackUp", &pb.BackUpRequest{Days: c.days}, nil)
+		item := &api.VaultEntry{}
+		ann.call("Vault.Get", &api.GetVaultItemRequest{Name: "backup"}, item)
+		if got := time.Duration(max(item.ExpiresAt-item.UpdatedAt, 0)) * time.Millisecond; got != c.want*24*time.Hour {
+			t.Errorf("the backup lasts %v, want %d days", got, c.want)
+		}
+	}
+}
+
+func TestSend_WorksRightAfterRejoining(t *testing.T) {
+	t.Parallel()
+	ann, bob, group := startPair(t)
+	bob.call("Groups.Leave", &api.LeaveRequest{ConversationId: group}, nil)
+	eventually(t, "bob's device knows that he has left", func() bool {
+		bob.sync()
+		return bob.chats[group].Status.Blocked == "closed"
+	})
+	if err := bob.try("Messages.Send", sendRequest(group, "outside"), nil); reasonOf(err) != "not_member" {
+		t.Errorf("Send after leaving = %v, want not_member", err)
+	}
+	bob.call("Groups.Join", &api.JoinRequest{ConversationId: group}, nil)
+	bob.send(group, "back")
+	ann.await(group, "back")
+}

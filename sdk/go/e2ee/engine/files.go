@@ -3,7 +3,6 @@ package engine
 import (
 	"cmp"
 	"errors"
-	"io"
 
 	"google.golang.org/protobuf/proto"
 
@@ -18,7 +17,7 @@ const documentType = "application/octet-stream"
 var errMetadata = &device.Error{
 	Code:    "invalid",
 	Reason:  "metadata_not_removable",
-	Message: "the file may contain a location, so it can be sent only as a document",
+	Message: "the file is not a photo, video or sound whose metadata can be removed; send it as a document",
 }
 
 func upload(e *Engine, req *pb.UploadRequest) (proto.Message, error) {
@@ -38,7 +37,7 @@ func upload(e *Engine, req *pb.UploadRequest) (proto.Message, error) {
 	var uploaded *api.Media
 	err := e.tasks.holding("upload "+req.RequestId, func() error {
 		return e.change(func(d *device.Device) (err error) {
-			uploaded, err = d.Upload(req.RequestId, func() (io.Reader, int64, string, error) { return e.openSource(req) })
+			uploaded, err = d.Upload(req.RequestId, func() (device.Plaintext, error) { return e.openSource(req) })
 			return err
 		})
 	})
@@ -46,25 +45,29 @@ func upload(e *Engine, req *pb.UploadRequest) (proto.Message, error) {
 }
 
 // openSource implements device.Source. A document keeps the metadata that cannot be removed.
-func (e *Engine) openSource(req *pb.UploadRequest) (content io.Reader, size int64, mime string, err error) {
+func (e *Engine) openSource(req *pb.UploadRequest) (device.Plaintext, error) {
 	source := device.NewReader(int64(req.Bytes), func(offset int64, size int) ([]byte, error) {
 		return host{e}.readSource(req.Source, offset, size)
 	})
-	if req.Original {
-		return source, source.Size(), req.Mime, nil
-	}
+	file := device.Plaintext{Reader: source, Size: source.Size(), Mime: req.Mime}
 	stripped, err := media.Strip(source, source.Size())
-	switch {
-	case err != nil && !errors.Is(err, media.ErrUncleanable):
-		return nil, 0, "", err
-	case err == nil && stripped.IsPlayable:
-		return stripped, stripped.Size, stripped.Mime, nil
-	case req.Media:
-		return nil, 0, "", errMetadata
-	case err == nil:
-		return stripped, stripped.Size, cmp.Or(req.Mime, documentType), nil
+	if err != nil && !errors.Is(err, media.ErrUncleanable) {
+		return file, err
 	}
-	return source, source.Size(), cmp.Or(req.Mime, documentType), nil
+	if err == nil && !req.Original {
+		file.Reader = stripped
+		file.Size = stripped.Size
+	}
+	switch {
+	case err == nil && stripped.IsPlayable:
+		file.Mime = stripped.Mime
+		file.Properties = device.Properties{Width: stripped.Width, Height: stripped.Height, DurationMs: uint32(stripped.Duration.Milliseconds())}
+	case !req.Media:
+		file.Mime = cmp.Or(req.Mime, documentType)
+	case !req.Original:
+		return file, errMetadata
+	}
+	return file, nil
 }
 
 func readFile(e *Engine, req *pb.ReadFileRequest) (proto.Message, error) {

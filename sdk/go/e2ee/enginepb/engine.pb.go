@@ -914,7 +914,7 @@ func (x *ReadFileResponse) GetBytes() uint64 {
 
 type BackUpRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How long the server keeps the backup. The default is 90, and 0 means no limit.
+	// How long the server keeps the backup. 0 means no limit. The default is the user's earlier choice, or else 90.
 	Days          *uint32 `protobuf:"varint,1,opt,name=days,proto3,oneof" json:"days,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -94,7 +94,7 @@ public struct ClientEncryption: Sendable {
         try await call("Evidence", ["conversation_id": .chatId(chatId), "seq": .unsigned(seq)])
     }
 
-    /// Updates the user's backup, which the server keeps for `days`. The default is 90, and 0 means no limit.
+    /// Updates the user's backup, which the server keeps for `days`. 0 means no limit. The default is the last choice, or 90.
     @discardableResult
     public func backUp(days: Int? = nil) async throws -> BackupResult {
         try await call("BackUp", days.map { ["days": JSONValue(integerLiteral: Int64($0))] } ?? [:])

@@ -52,7 +52,7 @@ export interface Restored {
 
 /** BackupOptions configure one run of a backup. */
 export interface BackupOptions {
-  /** How long the server keeps the backup: 90 days by default, or 0 for no limit. */
+  /** How long the server keeps the backup: 0 for no limit. By default, as long as before, or 90 days. */
   days?: number;
   /** Leaves the files beyond this size for the next run, so that the daily upload limit is not used up. */
   maxFileBytes?: number;
@@ -143,9 +143,10 @@ export class Backups {
    * backUp uploads what the backup lacks, removes what was deleted, and replaces the parts that the server has lost.
    * If only files do not fit, it succeeds with a `problem`.
    */
-  backUp({ days = 90, ...options }: BackupOptions = {}): Promise<BackupStatus> {
+  backUp({ days, ...options }: BackupOptions = {}): Promise<BackupStatus> {
     return this.#exclusively(backupItem, async () => {
-      const backup = { ...(await this.#open(backupItem)), ttl: days * 86_400 };
+      const backup = await this.#open(backupItem);
+      if (days !== undefined || !backup.version) backup.ttl = (days ?? 90) * 86_400;
       await this.#findLostParts(backup);
       await this.#read(backup, false); // Another device's parts need not be uploaded again.
       await this.#write(backup, options);

@@ -27,7 +27,7 @@ export interface BackupResult {
 export interface NativeEncryption extends CommonEncryption {
   /** True if the device knows that the user has not saved the recovery key. */
   readonly isRecoveryKeyUnsaved: ReadonlySignal<boolean>;
-  /** backUp uploads what the backup lacks. The server keeps it for `days`, by default 90, or without limit for 0. */
+  /** backUp uploads what the backup lacks. The server keeps it for `days`, or without limit for 0. The default is the user's last choice, or 90. */
   backUp(options?: { days?: number }): Promise<BackupResult>;
   /** engine invokes a method of the service Engine, as in `engine('Unlock', { recovery_key })`. */
   engine: EngineCall;

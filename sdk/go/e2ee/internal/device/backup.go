@@ -10,6 +10,7 @@ import (
 )
 
 const (
+	defaultBackupDays = 90
 	// Deleting an item uploads the rest of its part again, so parts are small.
 	messagePartBytes = 512 << 10
 	filePartBytes    = 8 << 20
@@ -25,13 +26,16 @@ const (
 
 // BackUp adds to the user's backup what it lacks, removes what was deleted, and replaces the parts that the server has
 // lost. It never removes what this device merely lacks. days is how long the server keeps the backup, or 0 for no limit.
-func (d *Device) BackUp(days uint32) (result BackupResult, err error) {
+// If it is nil, the user's earlier choice applies.
+func (d *Device) BackUp(days *uint32) (result BackupResult, err error) {
 	for range maxConflicts + 1 {
 		var a *archive
 		if a, err = d.openArchive(); err != nil {
 			break
 		}
-		a.ttl = uint32(min(int64(days)*day/second, math.MaxUint32))
+		if err = a.chooseTTL(days); err != nil {
+			break
+		}
 		b := &backupRun{archive: a}
 		err = b.run()
 		result = b.result
@@ -40,6 +44,30 @@ func (d *Device) BackUp(days uint32) (result BackupResult, err error) {
 		}
 	}
 	return result, err
+}
+
+// chooseTTL prefers the given days, then the user's setting, then the lifetime of the existing backup.
+func (a *archive) chooseTTL(days *uint32) error {
+	if days == nil {
+		stored, err := a.device.getItem(backupSettingsItem)
+		if ignoreRefusal(err) != nil {
+			return err
+		}
+		var settings backupSettings
+		if plain, err := unseal(a.recovery, stored.Data); err == nil && parseJSON(plain, &settings) && settings.Item == backupSettingsItem {
+			days = &settings.Days
+		}
+	}
+	if days != nil || a.version == 0 {
+		a.ttl = uint32(min(int64(*cmp.Or(days, new(uint32(defaultBackupDays))))*day/second, math.MaxUint32))
+	}
+	return nil
+}
+
+// backupSettings is the data of the vault's item for the user's choice.
+type backupSettings struct {
+	Item string `json:"item"`
+	Days uint32 `json:"days"`
 }
 
 // A backupRun is one attempt to bring an archive up to date.

@@ -44,11 +44,12 @@ func (k FileKey) isValid() bool {
 
 // A storedFile is the row of an attachment. The host's file has its ciphertext, as the sender uploaded it.
 type storedFile struct {
-	Ref    string
-	Key    FileKey
-	Name   string // of the host's file
-	Owners int    // the number of messages that have the file
-	IsKept bool   // the host's file is complete
+	Ref        string
+	Key        FileKey
+	Name       string     // of the host's file
+	Owners     int        // the number of messages that have the file
+	Properties Properties `json:",omitzero"` // of a file that this device has uploaded
+	IsKept     bool       // the host's file is complete
 }
 
 // A download is the row of a file that the device has yet to fetch.

@@ -1,6 +1,7 @@
 package device
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 
@@ -41,6 +42,7 @@ func (d *Device) Send(req *api.SendRequest) (*api.SendResponse, error) {
 		for _, ref := range refsOf(req.Content) {
 			if file := d.file(ref); file != nil {
 				p.Files[ref] = file.Key
+				file.Properties.fillIn(req.Content, ref)
 			}
 		}
 		if req.Reply.GetSeq() == 0 {
@@ -128,13 +130,26 @@ func (d *Device) send(id uint64, p *payload, options *api.SendRequest, complete 
 		return c.sendSecret(p, options.LastSeenSeq)
 	}
 	if !c.IsListedByServer() {
-		return nil, errNotMember
+		return nil, c.whyUnlisted()
 	}
 	data, err := p.encode()
 	if err != nil {
 		return nil, err
 	}
 	return c.sendPayload(p, string(data), options)
+}
+
+// whyUnlisted asks the server, because a chat that the user has just rejoined reaches their dialogs a moment later.
+func (c *Chat) whyUnlisted() error {
+	if IsLocal(c.ID) {
+		return errNotMember
+	}
+	_, err := c.fetchRoster()
+	if IsRefusal(err) {
+		return errNotMember
+	}
+	c.device.needsDialogs = true
+	return cmp.Or(err, error(errNotSynced))
 }
 
 // writableChat needs the server only for a conversation.

@@ -10,11 +10,15 @@ import (
 	"slices"
 )
 
+// firstTransposed is the first Exif orientation that swaps width and height.
+const firstTransposed = 5
+
 // A Stripped is a file without metadata.
 type Stripped struct {
 	io.Reader
 	Size int64
 	Mime string
+	Properties
 	// IsPlayable is false for a format that clients can only download, such as HEIF.
 	IsPlayable bool
 }
@@ -33,6 +37,9 @@ func Strip(r io.ReaderAt, size int64) (*Stripped, error) {
 		c := &container{r: in, size: size}
 		c.parse(1)
 		stripped.Reader = newEditedReader(in, c)
+		if isMP4(stripped.Mime) {
+			stripped.Properties = probeMP4(in, size)
+		}
 		err = c.err
 	}
 	if in.err != nil && !errors.Is(in.err, io.ErrUnexpectedEOF) && !errors.Is(in.err, ErrTooManyPixels) {
@@ -49,11 +56,16 @@ func (s *Stripped) readImage(in *source) error {
 	if err == nil && p.finish != nil {
 		err = p.finish()
 	}
-	if err == nil {
-		s.Reader = p.clean.reader(in)
-		s.Size = p.clean.size
+	if err != nil {
+		return err
 	}
-	return err
+	s.Reader = p.clean.reader(in)
+	s.Size = p.clean.size
+	s.Properties = Properties{Width: uint32(p.size.X), Height: uint32(p.size.Y)}
+	if p.orientation >= firstTransposed {
+		s.Width, s.Height = s.Height, s.Width
+	}
+	return nil
 }
 
 // An editedReader reads a file with a container's patches and blanks applied.

@@ -81,7 +81,7 @@ class ClientEncryption internal constructor(private val client: KithClient) {
     /** Returns what a report needs to prove a message. */
     suspend fun evidence(chatId: Long, seq: Long): MessageEvidence = call("Evidence", message(chatId, seq), MessageEvidence.parser())
 
-    /** Updates the user's backup, which the server keeps for [days]. The default is 90, and 0 means no limit. */
+    /** Updates the user's backup, which the server keeps for [days]. 0 means no limit. The default is the last choice, or 90. */
     suspend fun backUp(days: Int? = null): BackupResult =
         call("BackUp", BackUpRequest.newBuilder().also { if (days != null) it.days = days }.build(), BackupResult.parser())
 
