@@ -61,7 +61,6 @@ func SpeechOf(r io.ReaderAt, size int64) (Speech, error) {
 	return s, nil
 }
 
-
 // mp3Frames returns an MP3 file's audio frames, without its leading and trailing tags.
 func mp3Frames(file []byte) Speech {
 	s := Speech{Mime: "audio/mpeg", Extension: "mp3"}
