@@ -129,7 +129,9 @@ func TestClaims_SecretChatDeletion(t *testing.T) {
 				errs = append(errs, fmt.Errorf("a minute after %s, the devices have %d and %d messages, want %d", when, a, b, want))
 			}
 		}
-		must(t, bob.DeleteSecret(bobs.ID(), []uint64{bobs.SeqOf(queueText(t, bobs, "deleted"))}))
+		deleted := queueText(t, bobs, "deleted")
+		wantLeft("sending", 1) // A message that is deleted in the queue never arrives.
+		must(t, bob.DeleteSecret(bobs.ID(), []uint64{bobs.SeqOf(deleted)}))
 		wantLeft("deleting", 0)
 		must(t, bob.SetTimer(bobs.ID(), 30))
 		queueText(t, bobs, "timed")
@@ -140,6 +142,9 @@ func TestClaims_SecretChatDeletion(t *testing.T) {
 		wantLeft("sending", 2)
 		must(t, ann.MarkRead(anns.ID(), anns.SeqOf(photo)))
 		wantLeft("reading", 1)
+		if errs != nil { // The photo may be gone.
+			return errors.Join(errs...)
+		}
 		must(t, ann.OpenMessage(anns.ID(), anns.SeqOf(photo)))
 		wantLeft("opening the photo", 0)
 		return errors.Join(errs...)
