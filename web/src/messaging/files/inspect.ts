@@ -74,6 +74,8 @@ async function inspectVideo(src: string): Promise<Partial<PickedFile> | undefine
   };
   try {
     await happens(video, 'loadedmetadata');
+    // WebKit may learn the size only from the first frame.
+    if (!video.videoWidth && video.readyState < video.HAVE_CURRENT_DATA) await happens(video, 'loadeddata');
     const { videoWidth: width, videoHeight: height } = video;
     if (!width) return undefined;
     if (video.duration === Infinity) await seek(1e9); // Browser recordings lack a duration until we seek to the end.
