@@ -107,8 +107,9 @@ type Client struct {
 	disconnect func() // ends the current connection and its workers
 	cursor     syncCursor
 	chats      map[uint64]*chat
-	outbox     []*queued         // oldest first
-	lastSent   map[uint64]uint64 // by chat, the seq of the last message that the outbox sent
+	outbox     []*queued                     // oldest first
+	lastSent   map[uint64]uint64             // by chat, the seq of the last message that the outbox sent
+	senders    map[uint64]context.CancelFunc // by chat, stops the item that is being sent
 	views      map[uint64]*view
 	watched    map[string]*watchedUser
 	listeners  map[chan Event]bool
@@ -229,6 +230,7 @@ func newClient(opts Options) *Client {
 		watched: map[string]*watchedUser{}, listeners: map[chan Event]bool{}, unsaved: changes{}, lastSent: map[uint64]uint64{},
 		acknowledged: map[uint64][]*queued{}, unencrypted: map[uint64]bool{}, needProbe: newTrigger(), needCatchUp: newTrigger(),
 		threads: map[uint64]*thread{}, threadLists: map[uint64]*threadList{}, needThreads: newTrigger(), needStreams: newTrigger(),
+		senders: map[uint64]context.CancelFunc{},
 	}
 	c.needDecrypted = newTrigger()
 	c.encrypted = map[uint64]*enginepb.ChatUpdate{}

@@ -3,9 +3,12 @@ package kith
 import (
 	"bytes"
 	"context"
+	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 
 	"kith.example/sdk/go/api"
 	"kith.example/sdk/go/e2ee/engine"
@@ -114,6 +117,42 @@ func TestSendFile_UploadsUnchangedToPlainChat(t *testing.T) {
 	want, err := os.ReadFile("LICENSE")
 	if err != nil || !bytes.Equal(got.Bytes(), want) {
 		t.Errorf("downloaded %d bytes, want the %d of the file; error: %v", got.Len(), len(want), err)
+	}
+}
+
+// stalledUploads holds back the content of files until the request is canceled.
+type stalledUploads struct{ started, canceled chan struct{} }
+
+func (s stalledUploads) RoundTrip(req *http.Request) (*http.Response, error) {
+	if !strings.HasPrefix(req.URL.Path, "/v1/uploads/") {
+		return http.DefaultTransport.RoundTrip(req)
+	}
+	close(s.started)
+	<-req.Context().Done()
+	close(s.canceled)
+	return nil, req.Context().Err()
+}
+
+func TestRefuseQueued_StopsItemThatIsBeingSent(t *testing.T) {
+	url, token := startServer(t)
+	ctx := testContext(t)
+	c := openReady(t, Options{URL: url, Token: token("ann"), Encryption: encryptionIn(t.TempDir(), 1)})
+	group, err := Call(ctx, c, api.GroupsCreate, &api.CreateGroupRequest{Name: "Open"})
+	must(t, err)
+	uploads := stalledUploads{make(chan struct{}), make(chan struct{})}
+	c.http.Transport = uploads
+	_, err = c.SendFile(group.ConversationId, File{Path: "LICENSE"}, nil)
+	must(t, err)
+	<-uploads.started
+
+	c.refuseQueued(c.runningEngine(), group.ConversationId)
+	select {
+	case <-uploads.canceled:
+	case <-time.After(20 * time.Second): // Less than it takes a stalled upload to time out.
+		t.Fatal("the upload went on")
+	}
+	if items := c.Outbox().Items().Get(); len(items) != 1 || items[0].Error.Reason != "encryption_refused" {
+		t.Errorf("outbox = %v, want one refused item", items)
 	}
 }
 

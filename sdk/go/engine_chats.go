@@ -121,6 +121,9 @@ func (c *Client) refuseQueued(h *engineHost, chatID uint64) {
 	c.store.Lock()
 	defer c.store.Unlock()
 	c.mu.Lock()
+	if cancel := c.senders[chatID]; cancel != nil {
+		cancel() // The engine would now let its request pass.
+	}
 	for _, q := range slices.Clone(c.outbox) {
 		if h.ctx.Err() == nil && q.Error == nil && chatOf(q.request) == chatID {
 			q = new(*q)

@@ -131,7 +131,11 @@ func (c *Client) callEngine(ctx context.Context, method string, req, resp proto.
 		release := c.holdConnection()
 		defer release()
 	}
-	return h.request(ctx, method, req, resp)
+	pass, err = h.request(ctx, method, req, resp)
+	if pass && ctx.Err() != nil { // See refuseQueued.
+		return false, ctx.Err()
+	}
+	return pass, err
 }
 
 // isAnsweredLocally reports whether a request should not connect a client that is in the background.

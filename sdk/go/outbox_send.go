@@ -25,22 +25,23 @@ const (
 func (c *Client) sendOutbox(ctx context.Context) {
 	var senders sync.WaitGroup
 	defer senders.Wait()
-	busy := map[uint64]bool{} // by chat; guarded by c.mu
 	slots := make(chan struct{}, maxSendingChats)
 	c.work(ctx, c.needSend, 0, func(ctx context.Context) error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		for _, q := range c.outbox {
 			chatID := chatOf(q.request)
-			if ctx.Err() != nil || q.Error != nil || busy[chatID] || c.awaitsEpoch() {
+			if ctx.Err() != nil || q.Error != nil || c.senders[chatID] != nil || c.awaitsEpoch() {
 				continue
 			}
-			busy[chatID] = true
+			ctx, cancel := context.WithCancel(ctx)
+			c.senders[chatID] = cancel
 			senders.Go(func() {
+				defer cancel()
 				c.deliver(ctx, q.ID, slots)
 				c.mu.Lock()
 				defer c.mu.Unlock()
-				delete(busy, chatID)
+				delete(c.senders, chatID)
 				c.needSend.fire()
 			})
 		}

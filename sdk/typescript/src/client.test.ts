@@ -292,6 +292,15 @@ test('a text does not overtake a file that is still being copied', async () => {
   expect(kith.outbox.items.value.map((item) => item.id)).toEqual(ids);
 });
 
+test('an upload that was under way does not revive an item that has failed', async () => {
+  const { kith, reply, sent } = await open();
+  await kith.sendFile(1, new Uint8Array(3), { name: 'a' });
+  await vi.waitUntil(() => sent().includes('Files.Begin'));
+  kith.core.outbox.markFailed(kith.outbox.items.value[0]!, new KithError('denied', 'no longer encrypted'));
+  await reply('Files.Begin', { ref: 'f' });
+  expect(kith.outbox.items.value.map((item) => item.error?.code)).toEqual(['denied']);
+});
+
 test('an oversized call fails without being sent', async () => {
   const { kith, sent } = await open();
   await expect(kith.call('Groups.Create', { request_id: '1', name: '字'.repeat(22_000) })).rejects.toMatchObject({

@@ -101,8 +101,12 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
     resume();
   }
 
-  /** replace updates and stores an item, unless it has been removed. */
+  /** replace updates and stores an item, unless it has been removed. Only `retry` changes an item that has failed. */
   function replace(next: OutboxItem): Promise<void> {
+    return get(next.id)?.error ? Promise.resolve() : overwrite(next);
+  }
+
+  function overwrite(next: OutboxItem): Promise<void> {
     if (!get(next.id)) return Promise.resolve();
     const written = storage.write([[`outbox:${next.id}`, next]]).catch(ctx.onError);
     update(next);
@@ -111,7 +115,7 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
 
   /** adoptEpoch gives the items without an epoch the one in which they were queued. */
   function adoptEpoch(epoch: string) {
-    for (const item of items.peek()) if (!item.epoch) void replace({ ...item, epoch });
+    for (const item of items.peek()) if (!item.epoch) void overwrite({ ...item, epoch });
   }
 
   function update(next: OutboxItem) {
@@ -128,7 +132,7 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
 
   /** retry sends a failed item again. Its uploads are rechecked, because they may have expired. */
   function retry(item: OutboxItem): Promise<void> {
-    const written = replace({ ...item, error: undefined, parts: item.parts?.map((p) => ({ ...p, done: false })) });
+    const written = overwrite({ ...item, error: undefined, parts: item.parts?.map((p) => ({ ...p, done: false })) });
     resume();
     return written;
   }
@@ -151,7 +155,7 @@ export function createOutboxQueue(ctx: Context, { call, connected }: Pick<Connec
   function block(item: OutboxItem): boolean {
     blocked.add(laneOf(item));
     cancelBlockedRetry ??= timers.after(blockedRetry, resumeBlocked);
-    if (!get(item.id)?.error) void replace({ ...item, held: true, sentAt: undefined });
+    void replace({ ...item, held: true, sentAt: undefined });
     return isBlocked(item);
   }
 

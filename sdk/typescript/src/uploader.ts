@@ -34,7 +34,9 @@ export function createUploader(core: Core, steps: UploadSteps, closed?: AbortSig
     const canceled = new AbortController();
     const cancel = () => canceled.abort();
     closed?.addEventListener('abort', cancel);
-    const unsubscribe = outbox.items.subscribe(() => (!outbox.get(id) || closed?.aborted) && cancel());
+    const unsubscribe = outbox.items.subscribe(
+      () => (!outbox.get(id) || outbox.get(id)!.error || closed?.aborted) && cancel(),
+    );
     await steps.reload(id).catch(core.onError);
     await uploadParts(core, steps, id, canceled.signal);
     unsubscribe();

@@ -218,14 +218,11 @@ test('a direct chat from before the policy is usable once allowed, but its queue
   await kith.send(chat, 'plain');
   await earlier.call(bob, 'Messages.Send', { conversation_id: chat, content: { text: { text: 'reply' } } });
   await earlier.call(ann, 'Dialogs.SetPinned', { conversation_id: chat, place: 1 });
-  await until(
-    true,
-    () =>
-      kith.chats.value[0]?.dialog.settings?.pinned &&
-      !kith.chats.value[0].encrypted &&
-      kith.outbox.items.value.length === 1,
-  );
-  assert.equal(kith.outbox.items.value[0].error.reason, 'encryption_refused');
+  await until({ pinned: true, encrypted: false, outbox: ['encryption_refused'] }, () => ({
+    pinned: Boolean(kith.chats.value[0].dialog.settings?.pinned),
+    encrypted: Boolean(kith.chats.value[0].encrypted),
+    outbox: kith.outbox.items.value.map(({ error }) => error?.reason),
+  }));
   const { events } = await earlier.call(bob, 'Messages.History', { conversation_id: chat });
   assert.deepEqual(events.flatMap(({ body }) => body.content?.text?.text ?? body.content?.file?.name ?? []).sort(), [
     'plain',

@@ -51,8 +51,10 @@ export async function attach(kith: KithClient, runtime: Runtime, state: State): 
   };
 
   async function route(method: Method, request: object, send = () => kith.callServer(method, request as never)) {
+    const isPrivate = () => staysOnDevice(method, request, core.encrypted.has);
+    const wasPrivate = isPrivate(); // The user may allow plaintext while the request waits for the engine.
     const response = await ask(method, withEpoch(method, withoutLocalTargets(request), kith.epoch));
-    if (!response && staysOnDevice(method, request, core.encrypted.has))
+    if (!response && (wasPrivate || isPrivate()))
       throw await core.toError({
         code: 'denied',
         reason: 'encryption_refused',

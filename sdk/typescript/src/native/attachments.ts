@@ -75,8 +75,7 @@ export function createUploads({ outbox }: Core, ask: Ask) {
     const running = uploads.get(id) ?? beginUpload(id, item, index, file);
     running.onProgress = onProgress;
     const media = (await orAbort(running.response, signal)) as Media | undefined;
-    const current = outbox.items.peek().find((other) => other.id === item.id); // It may have failed meanwhile.
-    if (media && current) void outbox.replace(withUploaded(current, index, media));
+    if (media) void outbox.replace(withUploaded(item, index, media));
     return Boolean(media);
   };
 
