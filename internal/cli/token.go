@@ -20,8 +20,7 @@ import (
 	"kith.example/storage/keyring"
 )
 
-// TokenCmd issues a user token signed with the server-generated key. It works only for tenants without
-// configured keys.
+// TokenCmd issues a user token.
 type TokenCmd struct {
 	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file. Default: $$KITH_CONFIG."`
 	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Server data directory (data_dir; default: data)."`
@@ -33,13 +32,15 @@ type TokenCmd struct {
 	TTL    string `name:"ttl" default:"24h" help:"Lifetime of the token, for example 30m, 24h or 7d."`
 	Link   bool   `xor:"form" help:"Print a link that signs the user in to the web client, instead of the token."`
 	JSON   bool   `name:"json" xor:"form" help:"Print the token and its claims as JSON."`
+
+	SigningKey string `placeholder:"FILE" help:"Private key in PEM format, for a tenant that is configured with its public key."`
 }
 
 // Help returns the detailed help for `kith token`.
 func (TokenCmd) Help() string {
 	return "Examples:\n\n  curl -H \"Authorization: Bearer $(kith token ann)\" …\n  kith token ann --link\n\n" +
 		"Prints only the token, so you can use it in scripts. The token is signed with <data-dir>/keys/<tenant>.key, " +
-		"which the server creates on first start. If the tenant has configured keys, sign tokens with your own key instead. " +
+		"which the server creates on first start. A tenant with configured keys uses its keys.hs256 secret, or --signing-key. " +
 		"For a tenant from kith tenant create, or if the key holders are unavailable, the running server signs the token. The audit log records each " +
 		"token that is issued while the server runs."
 }
@@ -166,10 +167,19 @@ func (s signer) sign(c *TokenCmd, now time.Time) (signed signedToken, err error)
 		return signed, fmt.Errorf("--ttl is %q; it must be a duration of at least 1s, such as 30m, 24h or 7d", c.TTL)
 	}
 	req := adminapi.TokenRequest{Tenant: c.Tenant, User: c.User, Device: c.Device, Seconds: int64(ttl.Seconds())}
-	if _, unknown := s.cfg.TenantNamed(c.Tenant); unknown != nil && c.Tenant != "" {
+	name, unknown := s.cfg.TenantNamed(c.Tenant)
+	tenant := s.cfg.Tenants[name]
+	if c.SigningKey != "" && !tenant.Keys.Set() {
+		return signed, errors.Join(unknown, errors.New("--signing-key needs a tenant with keys in the configuration, such as keys.eddsa"))
+	}
+	if unknown != nil && c.Tenant != "" {
 		return s.askServer(req, fmt.Errorf("%w; for a stored tenant", unknown))
 	}
 	if signed.Claims, err = c.claims(s.cfg, now, ttl); err != nil {
+		return signed, err
+	}
+	if tenant.Keys.Set() {
+		signed.Token, err = signAsBackend(tenant, c.SigningKey, signed.Claims)
 		return signed, err
 	}
 	keys, err := s.unlock()
@@ -201,9 +211,6 @@ func (c *TokenCmd) claims(cfg config.Config, now time.Time, ttl time.Duration) (
 		return auth.Claims{}, err
 	}
 	tenant := cfg.Tenants[name]
-	if tenant.Keys.Set() {
-		return auth.Claims{}, fmt.Errorf("keys are configured for tenant %s; sign its tokens with your own key instead", name)
-	}
 	if most := entity.TokenMaxTTL.Of(&tenant.Policy); ttl > most {
 		return auth.Claims{}, fmt.Errorf("--ttl is %v; tenant %s accepts at most %v (token_max_ttl in its policy)", ttl, name, most)
 	}
