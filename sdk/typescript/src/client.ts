@@ -640,8 +640,13 @@ export class KithClient {
 
   /** selectLastOwner lets signOut erase the data of a session that had already ended when the client opened. */
   async #selectLastOwner() {
-    this.#owner = await this.#storage.lastOwner(this.options.userId);
-    if (!this.#owner) return;
+    const { userId } = this.options;
+    this.#owner = await this.#storage.lastOwner(userId);
+    if (!this.#owner) {
+      for (const plugin of this.#startOptions.plugins ?? [])
+        if (userId) this.#plugins.push({ erase: () => plugin.eraseUser?.(userId) });
+      return;
+    }
     await this.#storage.select(this.#owner);
     this.core.store.me.value = this.#owner.user;
     await this.#attachPlugins();

@@ -82,7 +82,11 @@ export interface ClientOptions extends StartOptions {
 }
 
 /** Plugin attaches an optional module. It runs after the cache has loaded, and before anything is sent. */
-export type Plugin = (kith: KithClient) => PluginHandle | void | Promise<PluginHandle | void>;
+export interface Plugin {
+  (kith: KithClient): PluginHandle | void | Promise<PluginHandle | void>;
+  /** Replaces the handle's `erase` if the client signs out before it knows more than its option `userId`. */
+  eraseUser?(userId: string): unknown;
+}
 
 /** PluginHandle ends a plugin's work. */
 export interface PluginHandle {
