@@ -2,9 +2,11 @@ package loadtest
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/pb"
@@ -13,8 +15,6 @@ import (
 )
 
 const (
-	// family and club are the sizes of the small and medium groups.
-	family, club = 5, 25
 	// friends is the number of direct conversations per user.
 	friends = 4
 	// historyPage is the number of messages per history request.
@@ -24,9 +24,6 @@ const (
 	maxDraws = 64
 )
 
-// dayShares splits the messages among direct conversations and small, medium and large groups.
-var dayShares = [...]float64{0.6, 0.25, 0.12, 0.03}
-
 // dayTexts are multipliers of Plan.Size, assigned to conversations round-robin.
 var dayTexts = [...]float64{0.5, 1, 0.5, 2}
 
@@ -34,10 +31,17 @@ var dayTexts = [...]float64{0.5, 1, 0.5, 2}
 type activity struct {
 	*population
 	rng *rand.Rand
+
+	// These are used only on the event loop.
+	recentSenders []*simclient.User // oldest first; empty unless users edit
+	backendAcks   *hdrhistogram.Histogram
 }
 
 // Churn measures direct messaging while users disconnect and reconnect.
 func Churn(ctx context.Context, s *Server, p Plan) (*Report, error) {
+	if err := checkPairs(p.Users); err != nil {
+		return nil, err
+	}
 	l, err := newActivity(s, p)
 	if err != nil {
 		return nil, err
@@ -49,24 +53,57 @@ func Churn(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	return l.run(ctx)
 }
 
-// Day measures a mixed workload. Each user has several direct conversations and three groups of different
-// sizes. Users send messages, read receipts and typing indicators, load history, and reconnect.
+// Day measures a mixed workload in chats of Plan.ChatSizes. Users send and edit messages, send read receipts and typing
+// indicators, load history, and reconnect. A backend sends messages and creates chats.
 func Day(ctx context.Context, s *Server, p Plan) (*Report, error) {
-	if p.Members <= 2 || p.Members > min(p.Users, WatchedAbove) || p.Users <= friends {
-		return nil, exit.Errorf(exit.Usage,
-			"--users must be greater than %d, and --members must be between 3 and %d and at most --users", friends,
-			WatchedAbove)
+	if err := checkChatSizes(p); err != nil {
+		return nil, err
 	}
 	l, err := newActivity(s, p)
 	if err != nil {
 		return nil, err
 	}
-	memberships := l.addDayConversations()
-	for kind, share := range dayShares {
-		l.tasks = append(l.tasks, l.messageTask(share*float64(p.Rate), memberships[kind]))
+	if p.BackendMessages > 0 || p.BackendChats > 0 {
+		if err := l.startBackend(ctx); err != nil {
+			return nil, errors.Join(err, l.pool.close())
+		}
+	}
+	if p.Edits > 0 {
+		l.tasks = append(l.tasks, l.editTask())
+	}
+	if p.BackendMessages > 0 {
+		l.backendAcks = l.histogramFor("backend_ack_", "backend ack latency")
+		l.rules.BackendTimes = l.histogramFor("backend_", "backend delivery latency")
+	}
+	if p.BackendChats > 0 {
+		l.tasks = append(l.tasks, l.backendChatTask())
+	}
+	sizes := p.chatSizes()
+	for kind, members := range l.addDayConversations() {
+		rate := sizes[kind].Share * float64(p.Rate)
+		l.tasks = append(l.tasks, l.messageTask(rate*(1-p.BackendMessages), members), l.backendMessageTask(rate*p.BackendMessages, members))
 	}
 	l.tasks = append(append(l.tasks, l.browsingTasks()...), l.churnTask())
 	return l.run(ctx)
+}
+
+// checkChatSizes returns an error if p has too few users for its chats.
+func checkChatSizes(p Plan) error {
+	if p.ChatSizes == nil && (p.Members <= 2 || p.Members > min(p.Users, WatchedAbove) || p.Users <= friends) {
+		return exit.Errorf(exit.Usage,
+			"--users must be greater than %d, and --members must be between 3 and %d and at most --users", friends,
+			WatchedAbove)
+	}
+	for _, size := range p.ChatSizes {
+		least := size.Members
+		if size.Members == 2 {
+			least = friends + 1
+		}
+		if p.Users < least {
+			return exit.Errorf(exit.Usage, "--users must be at least %d, because --chat-sizes has chats of %d", least, size.Members)
+		}
+	}
+	return nil
 }
 
 // Mix measures only the messages of Day, so it also runs against a Peer or the echo server.
@@ -78,22 +115,37 @@ func Mix(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	return Day(ctx, s, p)
 }
 
-// addDayConversations adds the conversations of Day, and returns their members in order, indexed like dayShares.
-func (a *activity) addDayConversations() (memberships [len(dayShares)][]*simclient.User) {
-	add := func(kind int, members []int) {
-		memberships[kind] = append(memberships[kind], a.addConversation(members, textOf(dayTexts[len(a.all)%len(dayTexts)])).Users...)
+// addDayConversations adds the conversations of Day, and returns their members in order, indexed like Plan.chatSizes.
+func (a *activity) addDayConversations() (memberships [][]*simclient.User) {
+	for _, size := range a.plan.chatSizes() {
+		var users []*simclient.User
+		for _, members := range a.drawChats(size.Members) {
+			users = append(users, a.addConversation(members, textOf(dayTexts[len(a.all)%len(dayTexts)])).Users...)
+		}
+		memberships = append(memberships, users)
 	}
-	for _, pair := range ring(a.plan.Users, friends) {
-		add(0, pair)
+	return memberships
+}
+
+// drawChats returns the user indexes of each chat of a size. The users who are left over form a smaller group. If they
+// are too few for a group but have no chat yet, other users complete it.
+func (a *activity) drawChats(size int) (chats [][]int) {
+	if size == 2 {
+		return ring(a.plan.Users, friends)
 	}
-	for i, size := range []int{family, club, a.plan.Members} {
-		for members := range slices.Chunk(a.rng.Perm(a.plan.Users), size) {
-			if len(members) > 2 { // A leftover pair may already have a direct conversation.
-				add(1+i, members)
+	hasNoChat := func(n int) bool { return a.hosts[n] == nil }
+	for range max(a.plan.Groups, 1) {
+		order := a.rng.Perm(a.plan.Users)
+		for members := range slices.Chunk(order, size) {
+			switch {
+			case len(members) > 2: // A leftover pair may already have a direct conversation.
+				chats = append(chats, members)
+			case slices.ContainsFunc(members, hasNoChat):
+				chats = append(chats, slices.Concat(members, order[:size-len(members)]))
 			}
 		}
 	}
-	return memberships
+	return chats
 }
 
 // ring pairs every user with their nearest neighbors on a ring. each is the number of partners per user,
@@ -108,10 +160,7 @@ func ring(people, each int) (pairs [][]int) {
 }
 
 func newActivity(s *Server, p Plan) (*activity, error) {
-	switch away := float64(p.Churn) * p.Away.Seconds(); {
-	case p.Users < 2 || p.Users%2 != 0:
-		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: --users must be even and at least 2", p.Users)
-	case away > float64(p.Users)/2:
+	if away := float64(p.Churn) * p.Away.Seconds(); away > float64(p.Users)/2 {
 		return nil, exit.Errorf(exit.Usage,
 			"--churn %d with --away %v keeps %.0f users offline, which is more than half of the %d users", p.Churn,
 			p.Away, away, p.Users)
@@ -120,7 +169,7 @@ func newActivity(s *Server, p Plan) (*activity, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &activity{c, rand.New(rand.NewPCG(1, 1))}, nil
+	return &activity{population: c, rng: rand.New(rand.NewPCG(1, 1))}, nil
 }
 
 // pickUser picks a random online user that satisfies fits. If it finds none, it returns an arbitrary user
@@ -141,6 +190,9 @@ func (a *activity) messageTask(rate float64, senders []*simclient.User) periodic
 	return periodicTask{rate: rate, do: func(due int64) {
 		p, _ := a.pickUser(senders, nil)
 		a.write(p, due)
+		if a.plan.Edits > 0 {
+			a.rememberSender(p)
+		}
 	}}
 }
 

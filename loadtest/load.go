@@ -82,8 +82,8 @@ func Direct(ctx context.Context, s *Server, p Plan) (*Report, error) {
 }
 
 func newDirect(s *Server, p Plan) (*load, error) {
-	if p.Users < 2 || p.Users%2 != 0 {
-		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: --users must be even and at least 2", p.Users)
+	if err := checkPairs(p.Users); err != nil {
+		return nil, err
 	}
 	if err := CheckConnectionLimit(p.Users); err != nil {
 		return nil, err
@@ -103,6 +103,13 @@ func newDirect(s *Server, p Plan) (*load, error) {
 		}
 	}
 	return l, nil
+}
+
+func checkPairs(users int) error {
+	if users < 2 || users%2 != 0 {
+		return exit.Errorf(exit.Usage, "%d users cannot form pairs: --users must be even and at least 2", users)
+	}
+	return nil
 }
 
 // UserName returns the name of the nth user.
@@ -278,6 +285,7 @@ func (l *load) counts() (sum oracle.Counts) {
 // run connects all users, drives the load and checks the result.
 func (l *load) run(ctx context.Context) (r *Report, err error) {
 	defer func() { err = errors.Join(err, l.pool.close()) }()
+	defer l.population.closeBackend(ctx)
 	if err := l.connectAll(ctx); err != nil {
 		return nil, err
 	}

@@ -59,7 +59,7 @@ type phoneStats struct{ messages, pushes, receipts, returns, resumed, rejectedTy
 type phoneUser struct {
 	*phone
 	chats  map[string]*phoneMember // by channel
-	byKind [len(dayShares)][]*phoneMember
+	byKind map[int][]*phoneMember  // by index in Plan.chatSizes
 
 	session *phoneSession // the latest session; nil once it has ended
 	leftAt  int64         // when the last session ended
@@ -121,7 +121,7 @@ func Phones(ctx context.Context, s *Server, p Plan, fakes *PushFakes) (r *Report
 	return l.run(ctx)
 }
 
-func (l *phonesLoad) addUsers(memberships [len(dayShares)][]*simclient.User) error {
+func (l *phonesLoad) addUsers(memberships [][]*simclient.User) error {
 	users := map[string]*phoneUser{}
 	for kind, members := range memberships {
 		var chat *phoneChat
@@ -135,7 +135,7 @@ func (l *phonesLoad) addUsers(memberships [len(dayShares)][]*simclient.User) err
 				if err != nil {
 					return err
 				}
-				u = &phoneUser{phone: p, chats: map[string]*phoneMember{}}
+				u = &phoneUser{byKind: map[int][]*phoneMember{}, phone: p, chats: map[string]*phoneMember{}}
 				users[u.name] = u
 				l.phones = append(l.phones, u)
 			}
@@ -203,8 +203,8 @@ func (l *phonesLoad) awaitClosed(ctx context.Context, c <-chan struct{}) error {
 // run drives the load and checks the result.
 func (l *phonesLoad) run(ctx context.Context) (*Report, error) {
 	l.tasks = []periodicTask{l.sessionTask(ctx)}
-	for kind := range dayShares {
-		l.tasks = append(l.tasks, l.messageTask(kind))
+	for kind, size := range l.plan.chatSizes() {
+		l.tasks = append(l.tasks, l.messageTask(kind, size.Share))
 	}
 	if err := l.plan.Barrier.Wait(ctx); err != nil {
 		return nil, err
@@ -261,9 +261,9 @@ func (l *phonesLoad) sessionTask(ctx context.Context) periodicTask {
 }
 
 // messageTask returns a task that makes a random connected user write in a chat of one kind.
-func (l *phonesLoad) messageTask(kind int) periodicTask {
+func (l *phonesLoad) messageTask(kind int, share float64) periodicTask {
 	rng := rand.New(rand.NewPCG(4, uint64(kind)))
-	return periodicTask{rate: dayShares[kind] * float64(l.plan.Rate), do: func(due int64) {
+	return periodicTask{rate: share * float64(l.plan.Rate), do: func(due int64) {
 		var chats []*phoneMember
 		for len(chats) == 0 { // See MinPhones.
 			chats = l.online[rng.IntN(len(l.online))].byKind[kind]

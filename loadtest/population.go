@@ -24,7 +24,8 @@ const returnTimeout = time.Minute
 // Each run creates new users, so conversations do not accumulate.
 type population struct {
 	*load
-	hosts []*simclient.User // the connection owners, by user index
+	hosts   []*simclient.User // the connection owners, by user index
+	backend *backend          // nil unless the plan has backend calls
 
 	// These are used only on the event loop.
 	away  []*simclient.User // offline users not yet reconnecting, oldest first
@@ -90,6 +91,7 @@ func span(from, to int) (numbers []int) {
 // run provisions the conversations and runs the load.
 func (pop *population) run(ctx context.Context) (*Report, error) {
 	if err := pop.provision(ctx); err != nil {
+		pop.closeBackend(ctx)
 		return nil, errors.Join(err, pop.pool.close())
 	}
 	return pop.load.run(ctx)
@@ -300,6 +302,9 @@ func (pop *population) addTo(ctx context.Context, r *Report) error {
 	busy := slices.Clone(pop.hosts)
 	if err := pop.expect(ctx, "are still waiting for a response", func() int {
 		busy = slices.DeleteFunc(busy, func(p *simclient.User) bool { return !p.Busy() })
+		if pop.backend != nil && pop.backend.pending > 0 {
+			return len(busy) + 1
+		}
 		return len(busy)
 	}); err != nil {
 		return err
@@ -307,6 +312,9 @@ func (pop *population) addTo(ctx context.Context, r *Report) error {
 	return pop.pool.do(ctx, func() {
 		for _, l := range pop.calls {
 			r.Time(l.Prefix, l.Row, l.Histogram.Histogram)
+		}
+		if pop.plan.Edits > 0 {
+			r.Checked = append(r.Checked, "Every edit was delivered to all members exactly once and in order.")
 		}
 		if pop.plan.Overload || len(pop.overload.rejected) > 0 {
 			pop.overload.addTo(r)

@@ -176,7 +176,11 @@ func (r *Recorder) Finish(report *Report) {
 	report.Began = r.began.UTC().Truncate(time.Second)
 	report.Phases = r.phases
 	report.Series = series
-	report.around = append(summary(report.Record), r.use.Figures()...)
+	measured := summarize(report.Record)
+	report.around = append(measured.figures(), r.use.Figures()...)
+	if r.server != nil { // The usage of an in-process server cannot be told from the load generator's.
+		report.utilization = measured.utilization(r.use.Shares(), len(r.nodes))
+	}
 	if !r.SharedMachine {
 		report.Warnings = append(report.Warnings, r.use.Warnings()...)
 	}

@@ -54,6 +54,7 @@ type Report struct {
 	result.Record
 
 	around           result.Figures // from a Recorder
+	utilization      utilization    // from a Recorder
 	kernelPerMessage float64        // part of CPUPerMessage; 0 if unknown
 	deliveries       float64        // per second
 	unknown          uint64

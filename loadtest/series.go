@@ -36,6 +36,7 @@ var allSeries = []result.Series{
 	{Name: "calls_waiting", Plot: "Server queue depth", Label: "calls"},
 	{Name: "tells_waiting", Plot: "Server queue depth", Label: "tells"},
 	{Name: "connections", Plot: "Connections", Label: "open"},
+	{Name: "descriptors", Plot: "File descriptors", Label: "share of the limit", Unit: result.Percent},
 }
 
 // The metrics that only a Recorder reads.
@@ -47,6 +48,8 @@ const (
 	metricCalls        = "kith_host_unreleased"
 	metricTells        = "kith_host_tells_pending"
 	metricConnections  = "kith_gateway_connections"
+	metricOpenFiles    = "process_open_fds"
+	metricMaxFiles     = "process_max_fds"
 )
 
 // metricSample holds values at one moment, by series name. Counters are totals since the process
@@ -125,17 +128,21 @@ func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) metricS
 // readMetrics scrapes all nodes and sums their metrics.
 func readMetrics(ctx context.Context, nodes []Server, scrapes bool) metricSample {
 	sum := map[string]float64{}
+	descriptors := 0.0 // the highest share of any node's limit
 	for _, n := range nodes {
 		if n.Internal == "" || !scrapes {
 			return metricSample{at: time.Now()}
 		}
 		values, err := n.someMetrics(ctx, briefMetrics, 0, metricCPU, metricRSS, metricHeap, metricGCs, metricGCSeconds, metricFsyncs, metricFsyncSeconds,
-			metricCalls, metricTells, metricConnections)
+			metricCalls, metricTells, metricConnections, metricOpenFiles, metricMaxFiles)
 		if err != nil {
 			return metricSample{at: time.Now()}
 		}
 		for name, v := range values {
 			sum[name] += v
+		}
+		if limit := values[metricMaxFiles]; limit > 0 {
+			descriptors = max(descriptors, values[metricOpenFiles]/limit)
 		}
 	}
 	now := metricSample{time.Now(), map[string]float64{}, map[string]float64{}}
@@ -156,6 +163,9 @@ func readMetrics(ctx context.Context, nodes []Server, scrapes bool) metricSample
 	take(now.gauges, "calls_waiting", metricCalls, 1)
 	take(now.gauges, "tells_waiting", metricTells, 1)
 	take(now.gauges, "connections", metricConnections, 1)
+	if descriptors > 0 {
+		now.gauges["descriptors"] = 100 * descriptors
+	}
 	return now
 }
 
@@ -270,40 +280,4 @@ func (r *Recorder) join(began time.Time, parts [][]result.Series) {
 		}
 		r.mu.Unlock()
 	}
-}
-
-// summary computes fsync, GC and queue metrics from the samples within the measurement phase.
-func summary(r result.Record) (all result.Figures) {
-	measured := func(from, to float64) bool {
-		return slices.ContainsFunc(r.Phases, func(p result.Phase) bool { return p.Name == result.Measuring && p.From <= from && to <= p.To })
-	}
-	sums := map[string]float64{}
-	weights := map[string]float64{}
-	most := math.Inf(-1)
-	fsyncsAt := map[float64]float64{}
-	for _, s := range r.Series { // fsync_rate precedes fsync_time, which is weighted by it.
-		for i, p := range s.Points {
-			if i == 0 || !measured(s.Points[i-1][0], p[0]) {
-				continue
-			}
-			weight := p[0] - s.Points[i-1][0]
-			switch s.Name {
-			case "fsync_rate":
-				fsyncsAt[p[0]] = p[1] * weight
-			case "fsync_time":
-				weight = fsyncsAt[p[0]]
-			case "calls_waiting":
-				most = max(most, p[1])
-			}
-			sums[s.Name] = sums[s.Name] + p[1]*weight
-			weights[s.Name] = weights[s.Name] + weight
-		}
-	}
-	mean := func(name, label string, unit result.Unit) result.Figure {
-		return result.Fact(name, label, sums[name]/weights[name], unit)
-	}
-	all.Row("fsyncs", mean("fsync_time", "mean latency", result.Milliseconds))
-	all.Row("GC", mean("gc_rate", "collections", result.PerSecond), mean("gc_pause", "pause time per second", result.Milliseconds))
-	all.Row("queued calls", result.Fact("most_calls_waiting", "peak", most, result.Things))
-	return all
 }

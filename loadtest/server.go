@@ -2,6 +2,7 @@ package loadtest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,6 +36,8 @@ type Server struct {
 	DataDir string
 	// PID is the process ID of a spawned server. If it is 0, resource usage is read from Internal.
 	PID int
+	// Tenant is the tenant of the simulated users. Empty means the constant Tenant.
+	Tenant string
 	// Token issues a token for a user.
 	Token func(user string) (string, error)
 	// TokensOf returns the Token function of another configured tenant. It is nil for external servers.
@@ -120,19 +123,34 @@ func (s *Server) Profile(ctx context.Context, file string, d time.Duration) erro
 	return os.WriteFile(file, body, 0o600)
 }
 
-// CreateKey creates a server key for Tenant.
+// CreateKey creates a server key for the simulated users' tenant.
 func (s *Server) CreateKey(ctx context.Context, name string, scopes ...string) (string, error) {
-	req, err := json.Marshal(adminapi.KeysRequest{Tenant: Tenant, Create: name, Scopes: scopes})
-	if err != nil {
-		return "", err
-	}
-	body, err := s.request(ctx, http.MethodPost, "/admin/keys", bytes.NewReader(req), 0)
+	return s.createKey(ctx, name, 0, scopes...)
+}
+
+// createKey is like CreateKey, but the key expires after ttl, unless that is 0.
+func (s *Server) createKey(ctx context.Context, name string, ttl time.Duration, scopes ...string) (string, error) {
+	body, err := s.changeKeys(ctx, adminapi.KeysRequest{Create: name, Scopes: scopes, Seconds: uint32(ttl.Seconds())})
 	if err != nil {
 		return "", fmt.Errorf("create a server key: %w", err)
 	}
 	var created adminapi.Keys
 	err = json.Unmarshal(body, &created)
 	return created.Key, err
+}
+
+func (s *Server) revokeKey(ctx context.Context, name string) error {
+	_, err := s.changeKeys(ctx, adminapi.KeysRequest{Revoke: name})
+	return err
+}
+
+func (s *Server) changeKeys(ctx context.Context, req adminapi.KeysRequest) ([]byte, error) {
+	req.Tenant = cmp.Or(s.Tenant, Tenant)
+	body, err := json.Marshal(req)
+	if err != nil {
+		return nil, err
+	}
+	return s.request(ctx, http.MethodPost, "/admin/keys", bytes.NewReader(body), 0)
 }
 
 // CreateTenant creates a stored tenant with the bench profile, and returns a server key with all scopes. Its Easemob

@@ -46,6 +46,9 @@ func (r *Report) attributeToLoad(err error) error {
 	if err != nil {
 		r.Missed = err.Error()
 	}
+	if code := exit.Of(err); code == exit.Missed || code == exit.Process {
+		r.Bottleneck = r.FindBottleneck()
+	}
 	return err
 }
 

@@ -27,7 +27,7 @@ func (LoadCapacityCmd) Help() string {
 Runs the scenario in an open loop at different rates, starting with its own, until the highest passing rate is
 within 5% of the lowest failing rate. A run fails if it misses the SLO or sustains less than 95% of the target
 rate. A rate must fail twice to count as failed. With --spawn, each run uses a new server. The report covers
-the highest passing rate.`
+the highest passing rate, and names the bottleneck at the lowest failing rate.`
 }
 
 // Run implements `kith load capacity`.
@@ -53,12 +53,16 @@ func findCapacity(ctx context.Context, out io.Writer, plan loadtest.Plan, run pl
 	plan.Hasty = true
 	fmt.Fprintf(out, "kith load capacity %v for %v\n", plan, plan.Objective)
 	var best *loadtest.Report
-	var limit error // why the most recent failing rate failed
+	var limit error                 // why the most recent failing rate failed
+	bottlenecks := map[int]string{} // by rate
 	held, missed, err := slo.Highest(plan.Rate, loadtest.MaxRate, func(rate int) (bool, error) {
 		plan.Rate = rate
 		report, err := run(ctx, plan)
 		if err == nil && *report.Rate < sustained*float64(rate)-1 { // The measurement may end before the last message.
 			err = exit.Errorf(exit.Missed, "the server sustained only %s messages per second", result.Number(*report.Rate))
+		}
+		if report != nil {
+			bottlenecks[rate] = report.FindBottleneck()
 		}
 		switch code := exit.Of(err); {
 		case code == exit.Held:
@@ -79,11 +83,23 @@ func findCapacity(ctx context.Context, out io.Writer, plan loadtest.Plan, run pl
 	case exit.Of(limit) == exit.Process || missed == 0:
 		best.Warnings = append(best.Warnings, "The load generator was the bottleneck, so the server's capacity may be higher.")
 	}
+	best.Bottleneck = bottleneckFrom(bottlenecks, missed, held)
 	best.More.Row("capacity", result.Gain("capacity", "passes at", float64(held), result.PerSecond).AsHeadline("capacity"))
 	if missed != 0 {
 		best.More.Row("capacity", result.Fact("capacity_missed", "fails at", float64(missed), result.PerSecond))
 	}
 	return best, nil
+}
+
+// bottleneckFrom describes the bottleneck at the failing rate. If that run ended without a report, it describes the
+// passing rate.
+func bottleneckFrom(bottlenecks map[int]string, failing, passing int) string {
+	for _, rate := range []int{failing, passing} {
+		if text := bottlenecks[rate]; text != "" {
+			return fmt.Sprintf("at %s messages per second, %s", result.Number(float64(rate)), text)
+		}
+	}
+	return ""
 }
 
 // trialLine summarizes the result of one run.

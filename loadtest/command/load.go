@@ -37,7 +37,7 @@ type LoadCmd struct {
 	Direct    LoadDirectCmd    `cmd:"" help:"Measure direct messaging between pairs of users."`
 	Group     LoadGroupCmd     `cmd:"" help:"Measure message fan-out in one group."`
 	Churn     LoadChurnCmd     `cmd:"" set:"rate=2000" help:"Measure direct messaging while users connect and disconnect."`
-	Day       LoadDayCmd       `cmd:"" set:"rate=500" help:"Measure a mixed workload of messages, read receipts, typing, history and reconnects."`
+	Day       LoadDayCmd       `cmd:"" set:"rate=500" help:"Measure a mix of messages, edits, read receipts, typing, history, reconnects and backend calls."`
 	Phones    LoadPhonesCmd    `cmd:"" help:"Measure the day workload on phones, with TLS, short sessions and push notifications."`
 	Storm     LoadStormCmd     `cmd:"" set:"rate=2000" help:"Measure a reconnect storm while other users keep sending messages."`
 	Connect   LoadConnectCmd   `cmd:"" help:"Measure connection setup, with and without conversations to recover."`
@@ -83,6 +83,8 @@ type loadFlags struct {
 	Set      []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
 	Tenant   string   `placeholder:"NAME" help:"Tenant for the simulated users. Default: the only configured tenant."`
 	Profile  string   `placeholder:"FILE" help:"Save a CPU profile of the server (a memory profile for the idle test)."`
+
+	SigningKey string `placeholder:"FILE" help:"Private key in PEM format, for a running server's tenant that is configured with its public key."`
 
 	Raw bool `help:"Use protobuf over raw TCP instead of WebSocket. --addr is then the TCP address. History is still verified through the configured WebSocket address."`
 	TLS bool `name:"tls" help:"Connect with TLS. With --spawn, a certificate is generated automatically."`
@@ -547,8 +549,8 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 			report, err = server.RunExternal(ctx, func() (*loadtest.Report, error) { return run(ctx, server, p) })
 			return report, server.Diagnose(ctx, err)
 		}
-		if c.Addr != "" || c.Internal != "" {
-			return nil, usage("--spawn cannot be used with --addr or --internal")
+		if c.Addr != "" || c.Internal != "" || c.SigningKey != "" {
+			return nil, usage("--spawn cannot be used with --addr or --internal, or with --signing-key")
 		}
 		perNode, err := c.perNode(connections)
 		if err != nil {
@@ -690,7 +692,12 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 	if internal != "" {
 		s.Internal = "http://" + internal
 	}
-	s.Token = (&cli.TokenCmd{Tenant: c.Tenant, Device: "load", TTL: "1h"}).Issuer(cfg)
+	if s.Tenant = c.Tenant; s.Tenant == "" {
+		if s.Tenant, err = cfg.TenantNamed(""); err != nil {
+			return nil, err
+		}
+	}
+	s.Token = (&cli.TokenCmd{Tenant: c.Tenant, Device: "load", TTL: "1h", SigningKey: c.SigningKey}).Issuer(cfg)
 	return s, nil
 }
 

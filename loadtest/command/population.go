@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 
@@ -124,50 +123,4 @@ func (c *LoadChurnCmd) Run() error {
 		return err
 	}
 	return c.measure(plan, c.Users, loadtest.Churn)
-}
-
-// LoadDayCmd measures a mixed workload that models everyday use.
-type LoadDayCmd struct {
-	churnFlags
-	nodeFlags
-	Members  int     `default:"200" help:"Number of members in the largest groups."`
-	Reads    float64 `default:"1.5" help:"Read receipts per message sent."`
-	Typing   float64 `default:"1" help:"Typing indicators per message sent."`
-	History  float64 `default:"0.1" help:"History page loads per message sent."`
-	Overload bool    `help:"Expect more load than the server can handle: count the requests that it rejects, and measure how fast it recovers. Implies --inflight 1."`
-}
-
-// Help returns the detailed help for `kith load day`.
-func (LoadDayCmd) Help() string {
-	return `Examples:
-
-  kith load day --spawn --users 5000 --duration 1m
-  kith load day --spawn --nodes 3 --gateways 2
-
-Each user has one connection, four direct conversations, and groups in three sizes. Direct conversations get
-60% of the messages, groups of 5 get 25%, groups of 25 get 12%, and groups of --members get 3%. Message sizes
-range from half to twice --size. The reported CPU time per message includes all other activity.`
-}
-
-// maxPerMessage is the upper limit for --reads, --typing and --history.
-const maxPerMessage = 100
-
-// Run implements `kith load day`.
-func (c *LoadDayCmd) Run() error {
-	plan, err := c.churnPlan("day")
-	if err = cmp.Or(err, c.allow(&c.loadFlags)); err != nil {
-		return err
-	}
-	if fine := min(c.Reads, c.Typing, c.History) >= 0 && max(c.Reads, c.Typing, c.History) <= maxPerMessage; !fine {
-		return usage(fmt.Sprintf("--reads, --typing and --history must be from 0 to %d", maxPerMessage))
-	}
-	plan.Members = c.Members
-	plan.Reads = c.Reads
-	plan.Typing = c.Typing
-	plan.History = c.History
-	if c.Overload {
-		plan.Overload = true
-		plan.InFlight = 1
-	}
-	return c.measure(plan, c.Users, loadtest.Day)
 }

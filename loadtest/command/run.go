@@ -1,9 +1,11 @@
 package command
 
 import (
+	"encoding"
 	"fmt"
 	"maps"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -88,7 +90,7 @@ func scenarioFlags(parser *kong.Kong, s *scenarios.Scenario, more []string) (arg
 		}
 		arg := "--" + key + "=" + s.Values[key]
 		if traced, err := kong.Trace(parser, []string{s.Load, arg}); err != nil || traced.Error != nil {
-			return nil, fmt.Errorf("%s cannot be %q: %s", key, s.Values[key], flagOf(load, key).Help)
+			return nil, invalidValue(flagOf(load, key), s.Values[key])
 		}
 		args = append(args, arg)
 	}
@@ -96,6 +98,16 @@ func scenarioFlags(parser *kong.Kong, s *scenarios.Scenario, more []string) (arg
 		more = slices.DeleteFunc(slices.Clone(more), func(arg string) bool { return arg == "--spawn" })
 	}
 	return append(args, more...), nil
+}
+
+// invalidValue returns the error for a value that a flag cannot parse. The flag's help lists the valid values.
+func invalidValue(flag *kong.Flag, value string) error {
+	if parser, ok := reflect.TypeAssert[encoding.TextUnmarshaler](reflect.New(flag.Target.Type())); ok {
+		if err := parser.UnmarshalText([]byte(value)); err != nil {
+			return fmt.Errorf("%s cannot be %q: %w. %s", flag.Name, value, err, flag.Help)
+		}
+	}
+	return fmt.Errorf("%s cannot be %q: %s", flag.Name, value, flag.Help)
 }
 
 func flagOf(command *kong.Node, name string) *kong.Flag {

@@ -43,11 +43,11 @@ func wantObjectiveFigures(t *testing.T, scenario string, r *loadtest.Report) {
 
 func TestLoadRun_BuiltInScenariosHaveObjectives(t *testing.T) {
 	t.Parallel()
-	if got, want := strings.Join(scenarios.Names(), " "), "assistant churn connect day direct files group idle nearby storm tribe"; got != want {
+	if got, want := strings.Join(scenarios.Names(), " "), "assistant churn connect day direct files group idle marketplace nearby storm tribe"; got != want {
 		t.Errorf("the scenarios are %s, want %s", got, want)
 	}
 	for _, name := range scenarios.Names() {
-		if plan, err := planOf(name, "--spawn"); err != nil || plan.Kind != name || plan.Objective == nil {
+		if plan, err := planOf(name, "--spawn"); err != nil || plan.Kind == "" || plan.Objective == nil {
 			t.Errorf("%s: %v with the objective %q, %v", name, plan, plan.Objective, err)
 		}
 	}
@@ -78,6 +78,11 @@ func TestLoadRun_RejectsInvalidScenario(t *testing.T) {
 		{"load = 'direct'\n[people]\nusers = 2", exit.Usage, "tables and lists are not supported"},
 		{"load = 'direct'\njson = 'report'", exit.Usage, "json belongs on the command line"},
 		{"load = 'direct'\naddr = 'example.org:80'", exit.Usage, "addr belongs on the command line"},
+		{"load = 'day'\nchat-sizes = '2:60%, 3:30%'", exit.Usage, `chat-sizes cannot be "2:60%, 3:30%": the shares add up to 90% instead of 100%. Members per chat`},
+		{"load = 'day'\nchat-sizes = [2, 3]", exit.Usage, "chat-sizes must be a number, string or boolean"},
+		{"load = 'day'\nbackend-messages = 15", exit.Usage, "backend-messages is 15; it must be from 0 to 1"},
+		{"load = 'day'\nedits = nan", exit.Usage, "edits is NaN; it must be from 0 to 1"},
+		{"load = 'day'\nsigning-key = 'my.pem'", exit.Usage, "signing-key belongs on the command line"},
 		{"load = 'run'", exit.Usage, `unknown load test "run"`},
 		{"load = 'storm'\nrate = 0", exit.Usage, "no closed loop"},
 		{"", exit.Usage, "load is required"},
@@ -122,5 +127,15 @@ func TestLoadCapacity_FindsHighestSustainedRate(t *testing.T) {
 	}
 	if err := (&LoadCapacityCmd{scenarioArgs{Scenario: "idle"}}).Run(); !strings.Contains(fmt.Sprint(err), "no open loop") {
 		t.Errorf("the capacity of an idle load: %v", err)
+	}
+}
+
+func TestLoadCapacity_NamesBottleneckAtFailingRate(t *testing.T) {
+	t.Parallel()
+	sampled := map[int]string{800: "nothing", 840: "disk fsyncs"}
+	for failing, want := range map[int]string{840: "at 840 messages per second, disk fsyncs", 820: "at 800 messages per second, nothing"} {
+		if got := bottleneckFrom(sampled, failing, 800); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

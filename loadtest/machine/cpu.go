@@ -202,6 +202,47 @@ func (u *CPUUsage) Figures() (all result.Figures) {
 	return all
 }
 
+// CPUShares divides the available CPU among its users, in cores. The zero value means that it is unknown.
+type CPUShares struct {
+	Cores  float64 // available
+	Server float64 // 0 if the server runs on another machine
+	Load   float64
+	Others float64 // other programs and virtual machines
+	Kernel float64
+}
+
+// Shares returns the mean CPU usage. If the cgroup's CPU limit is closer to exhaustion than the machine, it describes
+// only the server and the load generator, relative to that limit.
+func (u *CPUUsage) Shares() CPUShares {
+	if u.seconds < minSeconds {
+		return CPUShares{}
+	}
+	all := CPUShares{
+		Cores:  math.Round(u.capacity / u.seconds),
+		Server: u.server / u.seconds,
+		Load:   u.load / u.seconds,
+		Others: (u.foreign + u.stolen) / u.seconds,
+		Kernel: u.kernel / u.seconds,
+	}
+	if limited := (CPUShares{Cores: quota(os.DirFS("/")), Server: all.Server, Load: all.Load}); limited.Busy() > all.Busy() {
+		return limited
+	}
+	return all
+}
+
+// Busy returns the share of the available CPU that was used, or 0 if it is unknown.
+func (s CPUShares) Busy() float64 {
+	if s.Cores == 0 {
+		return 0
+	}
+	return (s.Server + s.Load + s.Others + s.Kernel) / s.Cores
+}
+
+// String describes s for a report.
+func (s CPUShares) String() string {
+	return fmt.Sprintf("of %g cores, the server used %.2f, the load generator %.2f and other programs %.2f", s.Cores, s.Server, s.Load, s.Others)
+}
+
 // Warnings describes any CPU contention that may have distorted the results.
 func (u *CPUUsage) Warnings() (all []string) {
 	if u.seconds < minSeconds {

@@ -49,7 +49,11 @@ func describe(root fs.FS, environment []string) (all []result.Setting) {
 			limit = result.Bytes.Format(float64(least))
 		}
 		add("memory limit", limit)
-		add("CPU limit", quota(root))
+		limit = "none"
+		if cores := quota(root); cores > 0 {
+			limit = result.Cores.Format(cores)
+		}
+		add("CPU limit", limit)
 	}
 	add("local ports", strings.Join(strings.Fields(read(root, "proc/sys/net/ipv4/ip_local_port_range")), "–"))
 	add("somaxconn", read(root, "proc/sys/net/core/somaxconn"))
@@ -80,9 +84,9 @@ func field(text, name string) string {
 	return ""
 }
 
-// quota returns the lowest CPU limit of this process's cgroup and its ancestors. It supports cgroup v1 and
-// v2.
-func quota(root fs.FS) string {
+// quota returns the lowest CPU limit of this process's cgroup and its ancestors in cores, or 0 if there is none. It
+// supports cgroup v1 and v2.
+func quota(root fs.FS) float64 {
 	var limits []float64
 	for line := range strings.Lines(read(root, "proc/self/cgroup")) {
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
@@ -102,9 +106,9 @@ func quota(root fs.FS) string {
 		}
 	}
 	if limits == nil {
-		return "none"
+		return 0
 	}
-	return result.Cores.Format(slices.Min(limits))
+	return slices.Min(limits)
 }
 
 // Disk returns the type of the file system that contains dir, such as "ext4", or "" if unknown.

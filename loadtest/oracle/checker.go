@@ -56,6 +56,9 @@ type Checker struct {
 	counts      Counts
 	outstanding int64 // acks and deliveries still expected
 
+	edits  map[uint64]*pendingEdit // by the seq of the message
+	edited int                     // number of edits sent
+
 	low, high uint64 // range of the seqs that were received
 	faults    []string
 	finished  bool
@@ -99,10 +102,14 @@ type Config struct {
 	Senders  int
 	InFlight int  // maximum in-flight messages per sender
 	HearOwn  bool // senders also receive their own messages
+	Backend  bool // adds a sender who is not a member; see Checker.Backend
 }
 
 // NewChecker returns a Checker for an empty conversation.
 func NewChecker(signer *Signer, r Config) *Checker {
+	if r.Backend {
+		r.Senders = r.Members + 1
+	}
 	a := &Checker{
 		signer: signer, number: r.Number, hearOwn: r.HearOwn,
 		senders: make([]sender, r.Senders), members: make([]member, r.Members), Free: func(int) {},
@@ -121,6 +128,14 @@ func NewChecker(signer *Signer, r Config) *Checker {
 // The caller must then pass a constant seq. hearOwn overrides Config.HearOwn. Call it before the first
 // message.
 func (c *Checker) WithoutSeqs(hearOwn bool) { c.noSeqs, c.hearOwn = true, hearOwn }
+
+// Backend returns the number of the sender that Config.Backend adds.
+func (c *Checker) Backend() int { return len(c.members) }
+
+// IsFromBackend reports whether the backend sent text, which Delivered has accepted.
+func (c *Checker) IsFromBackend(text []byte) bool {
+	return int(hex(text[conversationDigits:][:senderDigits])) == c.Backend()
+}
 
 // CanSend reports whether the sender's window has a free slot. It is false while an undelivered message
 // occupies the next slot.
@@ -154,10 +169,15 @@ func (c *Checker) Send(sender int, text []byte, now int64) (n uint64) {
 	n = s.sent
 	s.sent++
 	c.signer.Write(text, c.number, sender, n)
-	s.flights[n&uint64(len(s.flights)-1)] = pendingMessage{n: n, at: now, waits: len(c.members) - 1, under: true}
+	isMember := sender != c.Backend()
+	others := len(c.members)
+	if isMember {
+		others--
+	}
+	s.flights[n&uint64(len(s.flights)-1)] = pendingMessage{n: n, at: now, waits: others, under: true}
 	c.counts.Sent++
-	c.outstanding += int64(len(c.members)) // One ack, plus one delivery per other member.
-	if c.hearOwn {
+	c.outstanding += int64(1 + others) // One ack, plus one delivery per other member.
+	if c.hearOwn && isMember {
 		c.outstanding++
 	}
 	return n
@@ -359,6 +379,7 @@ func (c *Checker) Finish() Counts {
 		return c.counts
 	}
 	c.finished = true
+	c.finishEdits()
 	for i := range c.senders {
 		for _, f := range c.senders[i].flights {
 			if f.under && !f.exists() {
@@ -370,7 +391,7 @@ func (c *Checker) Finish() Counts {
 		m := &c.members[to]
 		lost := c.lost(to, m)
 		c.counts.Lost += lost
-		if explained := lost + c.counts.Unknown; m.holes > explained {
+		if explained := lost + c.counts.Unknown + uint64(len(c.edits)); m.holes > explained {
 			c.counts.Reordered += m.holes - explained
 			c.fault("member %d did not receive %d seqs, of which only %d are explained by missing messages", to, m.holes, explained)
 		}

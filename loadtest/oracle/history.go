@@ -9,6 +9,7 @@ type HistoryCheck struct {
 	seq     uint64
 	next    []uint64 // next expected message number, by sender
 	found   []bool   // whether any message was seen, by sender
+	edited  int      // number of edited messages seen
 	whole   bool
 }
 
@@ -31,13 +32,16 @@ func (c *HistoryCheck) Message(seq uint64, text []byte) error {
 		return fmt.Errorf("conversation %d: history has message %d of sender %d instead of message %d, at seq %d",
 			a.number, n, from, c.next[from], seq)
 	}
+	if isEdited(text) {
+		c.edited++
+	}
 	c.seq = seq
 	c.next[from] = n + 1
 	c.found[from] = true
 	return nil
 }
 
-// Finish checks that the history has everything up to the last acknowledged message.
+// Finish checks that the history has everything up to the last acknowledged message and, if it is whole, every edit.
 func (c *HistoryCheck) Finish() error {
 	a := c.checker
 	for from := range a.senders {
@@ -50,6 +54,9 @@ func (c *HistoryCheck) Finish() error {
 				return fmt.Errorf("conversation %d: history ends before message %d of sender %d, which was acknowledged", a.number, n, from)
 			}
 		}
+	}
+	if c.whole && c.edited != a.edited {
+		return fmt.Errorf("conversation %d: history has %d edited messages instead of %d", a.number, c.edited, a.edited)
 	}
 	return nil
 }

@@ -154,6 +154,9 @@ func (r *Result) WriteCSV(out io.Writer) error {
 	if r.Missed != "" {
 		add("missed", "", "", escapeFormula(r.Missed), "", "")
 	}
+	if r.Bottleneck != "" {
+		add("bottleneck", "", "", escapeFormula(r.Bottleneck), "", "")
+	}
 	for _, o := range r.Objectives {
 		add("objective", o.Figure+" "+o.Target, "", o.Verdict(), "", "")
 	}

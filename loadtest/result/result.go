@@ -25,7 +25,8 @@ type Result struct {
 
 // A Record holds the parts of a result other than its metrics: verdict, configuration and raw data.
 type Record struct {
-	Missed     string      `json:"missed,omitempty"` // why a valid run did not pass
+	Missed     string      `json:"missed,omitempty"`     // why a valid run did not pass
+	Bottleneck string      `json:"bottleneck,omitempty"` // what ran out in a slow run or a capacity search
 	Objectives []Objective `json:"objectives,omitempty"`
 
 	Failed   string   `json:"failed,omitempty"`   // why the run is invalid; empty for a valid run

@@ -15,6 +15,9 @@ func (r *Result) WriteTable(out io.Writer, colour bool) error {
 	for _, o := range r.Objectives {
 		fmt.Fprintf(t, "  %s\ttarget %s\tresult %s\t%s\n", o.Figure, o.Target, o.Result, paint(o.Verdict(), colours[o.Passed], colour))
 	}
+	if r.Bottleneck != "" {
+		fmt.Fprintln(t, "Bottleneck:", r.Bottleneck)
+	}
 	fmt.Fprintln(t)
 	for _, row := range r.Figures.Rows() {
 		var cells []string

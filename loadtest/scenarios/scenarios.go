@@ -15,6 +15,8 @@ import (
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"kith.example/loadtest/exit"
 )
@@ -76,8 +78,12 @@ func readFile(name string) (text []byte, err error) {
 }
 
 func (s *Scenario) parse() error {
+	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), s.Text)
+	if err != nil {
+		return err
+	}
 	var values map[string]any
-	if err := toml.Unmarshal(s.Text, &values); err != nil {
+	if err := toml.Unmarshal(text, &values); err != nil {
 		if at, ok := errors.AsType[*toml.DecodeError](err); ok {
 			line, _ := at.Position()
 			return fmt.Errorf(`line %d is not valid (%w); durations and sizes need quotes, as in duration = "10s"`, line, err)

@@ -51,6 +51,8 @@ type Handler interface {
 	// Received is called for each event of a channel. text is nil if the event is not a
 	// message.
 	Received(channel []byte, seq uint64, text []byte) error
+	// Edited is called instead of Received for an event that changes the message with the seq target.
+	Edited(channel []byte, seq, target uint64, text []byte) error
 }
 
 // FirstID is the command ID of the first message. IDs from here on encode to the same length in each

@@ -19,6 +19,7 @@ type call struct {
 	method string
 	due    int64
 	times  *hdrhistogram.Histogram
+	reply  func(data []byte) error // optional
 }
 
 // AddMembership makes membership, the same user in another conversation, share u's connection. membership
@@ -89,8 +90,12 @@ func (u *User) Positions() (all []*Position) {
 
 // Call sends a request and records the time from due to its reply in times. The user must be Ready.
 func (u *User) Call(method string, req proto.Message, due int64, times *hdrhistogram.Histogram) error {
+	return u.start(req, call{method: method, due: due, times: times})
+}
+
+func (u *User) start(req proto.Message, c call) error {
 	id := firstCallID + u.called%(FirstID-firstCallID)
-	frame, err := u.Codec().Call(id, method, req)
+	frame, err := u.Codec().Call(id, c.method, req)
 	if err != nil {
 		return err
 	}
@@ -98,9 +103,9 @@ func (u *User) Call(method string, req proto.Message, due int64, times *hdrhisto
 	if u.calls == nil {
 		u.calls = map[uint32]call{}
 	}
-	u.calls[id] = call{method, due, times}
+	u.calls[id] = c
 	if err := u.Link.Write(frame); err != nil {
-		return fmt.Errorf("%s: call %s: %w", u.Name, method, err)
+		return fmt.Errorf("%s: call %s: %w", u.Name, c.method, err)
 	}
 	return nil
 }

@@ -22,6 +22,7 @@ const (
 	publicationData, publicationOffset       = 4, 6
 
 	eventType, eventBody                  = 1, 5
+	editedSeq, editedMessage              = 1, 2
 	sentContent                           = 1
 	contentText                           = 1
 	textText                              = 1
@@ -29,6 +30,8 @@ const (
 
 	// MessageSent is the number of the event MessageSent.
 	MessageSent = 0x10
+	// messageEdited is the number of the event MessageEdited.
+	messageEdited = 0x11
 )
 
 var errCut = errors.New("truncated message from the server")
@@ -198,6 +201,9 @@ func readPublication(channel, b []byte, h Handler) error {
 		b = rest
 	}
 	kind, err := find(event, eventType)
+	if kind.n == messageEdited {
+		return readEdit(channel, seq, event, h)
+	}
 	if err != nil || kind.n != MessageSent {
 		return errors.Join(err, h.Received(channel, seq, nil))
 	}
@@ -209,6 +215,22 @@ func readPublication(channel, b []byte, h Handler) error {
 		return err
 	}
 	return h.Received(channel, seq, orEmpty(text))
+}
+
+func readEdit(channel []byte, seq uint64, event []byte, h Handler) error {
+	body, err := within(event, eventBody)
+	if err != nil {
+		return err
+	}
+	target, err := find(body, editedSeq)
+	if err != nil {
+		return err
+	}
+	text, err := within(body, editedMessage, sentContent, contentText, textText)
+	if err != nil {
+		return err
+	}
+	return h.Edited(channel, seq, target.n, text)
 }
 
 // orEmpty converts nil to an empty slice, because a nil text denotes an event that is not a message.
@@ -277,15 +299,24 @@ func readLinePublication(channel, event []byte, h Handler) error {
 		return nil
 	}
 	seq := digits(event[at+len(`,"offset":`):])
-	if !bytes.HasPrefix(event, []byte(`{"type":"MessageSent"`)) {
-		return h.Received(channel, seq, nil)
+	switch {
+	case bytes.HasPrefix(event, []byte(`{"type":"MessageSent"`)):
+		return h.Received(channel, seq, orEmpty(lineText(event)))
+	case bytes.HasPrefix(event, []byte(`{"type":"MessageEdited"`)):
+		_, target, _ := bytes.Cut(event, []byte(`"body":{"seq":`))
+		return h.Edited(channel, seq, digits(target), lineText(event))
 	}
+	return h.Received(channel, seq, nil)
+}
+
+// lineText returns the text or ciphertext of the message in a JSON event.
+func lineText(event []byte) []byte {
 	_, text, plain := bytes.Cut(event, []byte(`"text":{"text":"`))
 	if !plain {
 		_, text, _ = bytes.Cut(event, []byte(`"ciphertext":"`))
 	}
 	text, _, _ = bytes.Cut(text, []byte{'"'}) // The oracle's texts contain no escapes.
-	return h.Received(channel, seq, orEmpty(text))
+	return text
 }
 
 // digits parses the leading decimal digits of b.

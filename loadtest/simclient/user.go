@@ -53,6 +53,9 @@ type Config struct {
 	Signer    *oracle.Signer
 	Times     *Times // nil if latency is not measured
 
+	EditTimes    *hdrhistogram.Histogram // delivery latency of edits; nil if nobody edits
+	BackendTimes *hdrhistogram.Histogram // delivery latency of the backend's messages; nil if it sends none
+
 	Now     func() int64     // in nanoseconds, from any starting point
 	May     func() bool      // called before each message; if false, the message waits
 	Through func()           // called for each message that is acknowledged and delivered to all
@@ -86,7 +89,12 @@ func NewConversation(r *Config, n int, names []string) *Conversation {
 		places = 1 // The checker grows its window on demand.
 	}
 	c.Checker = oracle.NewChecker(r.Signer, oracle.Config{
-		Number: n, Members: len(names), Senders: r.Senders, InFlight: places, HearOwn: r.Codec.Echoes(),
+		Number:   n,
+		Members:  len(names),
+		Senders:  r.Senders,
+		InFlight: places,
+		HearOwn:  r.Codec.Echoes(),
+		Backend:  r.BackendTimes != nil,
 	})
 	if _, ok := r.Codec.(Echo); ok {
 		c.useEcho()
@@ -120,6 +128,11 @@ func (c *Conversation) Number() int { return c.number }
 
 // Channel returns the conversation's channel.
 func (c *Conversation) Channel() string { return c.channel }
+
+// RequestID returns an ID for the nth request of a kind, which is unique across conversations and runs.
+func (c *Conversation) RequestID(kind string, n uint64) string {
+	return fmt.Sprintf("%s-%s-%d-%d", c.config.Run, kind, c.number, n)
+}
 
 // NewText returns an unsigned text of the conversation's message size.
 func (c *Conversation) NewText() []byte { return []byte(filler(c.config.TextBytes)) }
@@ -178,8 +191,9 @@ type User struct {
 	waiting      bool         // in Conversation.free
 	out          []byte       // output for the server
 	now          int64
-	due          []int64 // open loop: scheduled times of unsent messages
-	unacked      int     // open loop: messages waiting for an ack
+	due          []int64      // open loop: scheduled times of unsent messages
+	unacked      int          // open loop: messages waiting for an ack
+	editable     ackedMessage // the latest acknowledged message; zero once it is edited
 
 	first     map[string]Position // starting position by channel
 	seq       uint64              // last seq received in the conversation
@@ -339,6 +353,9 @@ func (u *User) Replied(id uint32, data []byte) error {
 	if c, called := u.calls[id]; called {
 		delete(u.calls, id)
 		Record(c.times, u.now-c.due)
+		if c.reply != nil {
+			return c.reply(data)
+		}
 		return nil
 	}
 	if int(id) != u.answered+1 || u.answered == len(u.Script) {
@@ -395,6 +412,7 @@ func (u *User) Acked(id uint32, seq uint64) error {
 	}
 	if ok && u.conversation.config.Open {
 		u.unacked--
+		u.editable = ackedMessage{n, seq}
 		u.AddSlots(0)
 	}
 	return nil
@@ -422,7 +440,12 @@ func (u *User) heard(seq uint64, text []byte, now int64) {
 		return
 	}
 	at, ok := c.Checker.Delivered(u.member, seq, text)
-	if t := c.config.Times; ok && t != nil && at >= u.since {
+	if !ok || at < u.since {
+		return
+	}
+	if c.config.BackendTimes != nil && c.Checker.IsFromBackend(text) {
+		Record(c.config.BackendTimes, now-at)
+	} else if t := c.config.Times; t != nil {
 		Record(t.Delivered, now-at)
 		Record(t.Lately, now-at)
 		t.Window.Record(now, now-at)
