@@ -692,7 +692,8 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 	if internal != "" {
 		s.Internal = "http://" + internal
 	}
-	if s.Tenant = c.Tenant; s.Tenant == "" {
+	s.Tenant = c.Tenant
+	if s.Tenant == "" {
 		if s.Tenant, err = cfg.TenantNamed(""); err != nil {
 			return nil, err
 		}
