@@ -63,12 +63,30 @@ export const patchAgeFallback = (): Plugin => ({
   },
 });
 
+/**
+ * omitAgeKeyTypes removes the post-quantum and P-256 ciphers from age-encryption, which imports them for every app.
+ * The protocol has only X25519 keys. A key of another type then throws, like any invalid key.
+ */
+const omitAgeKeyTypes = (): Plugin => ({
+  name: 'omit-age-key-types',
+  apply: 'build',
+  transform: {
+    filter: { id: /\/age-encryption\/dist\/recipients\.js$/ },
+    handler(code, id) {
+      const imports = /^import \{ (.*) \} from "@noble\/(?:post-quantum\/hybrid|curves\/nist)\.js";$/gm;
+      if (code.match(imports)?.length !== 2) this.error(`${id} has changed; check which ciphers it imports`);
+      return code.replace(imports, 'let $1;');
+    },
+  },
+});
+
 // The output of `make web` is committed and embedded in the server.
 export default defineConfig({
   base: './', // Relative URLs keep the build's hash out of scripts and stylesheets.
   plugins: [
     forbidTopLevelAwait(),
     patchAgeFallback(),
+    omitAgeKeyTypes(),
     omitTimelines(),
     { name: 'first-paint', transformIndexHtml: { order: 'post', handler: waitForColours } },
     hashBuild(),
@@ -83,7 +101,7 @@ export default defineConfig({
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   worker: {
     format: 'es',
-    plugins: () => [forbidTopLevelAwait(), patchAgeFallback()],
+    plugins: () => [forbidTopLevelAwait(), patchAgeFallback(), omitAgeKeyTypes()],
     rollupOptions: {
       output: {
         // The service worker's directory is its scope. The server recognizes the encryption worker by its name, and

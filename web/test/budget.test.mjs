@@ -44,6 +44,9 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
         await page.waitForFunction(() => navigator.serviceWorker.controller);
         const wasm = proxy.requests.filter(({ path }) => path.endsWith('.wasm')); // Encryption needs it at once.
         proxy.requests = proxy.requests.filter((request) => !wasm.includes(request));
+        const sizes = proxy.requests.toSorted((a, b) => a.bytes - b.bytes).map(({ path, bytes }) => [path, bytes]);
+        const cached = new Map(sizes).values().reduce((sum, bytes) => sum + bytes); // A race can fetch a file twice.
+        assert.ok(cached <= (locale === 'en' ? 500 : 545) * KB, `the files have ${cached} bytes`);
         const paths = assertCost(t, 'after sign-in', proxy, { requests: 60, kilobytes: 750 });
         const languages = paths.flatMap((path) => /^\/assets\/(?:\w+\/)?(en|ru|zh)[-.]/.exec(path)?.[1] ?? []);
         assert.deepEqual(new Set(languages), new Set([locale]));
