@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { browserTest } from './browser-test.mjs';
+import { choosesInChatMenu, confirms, setsTimer, sheet, twoUsers } from './encryption-actions.mjs';
 import { FakeModel } from './fake-model.mjs';
 import { until } from './fixture.mjs';
 import { Server } from './server.mjs';
@@ -45,4 +46,49 @@ browserTest('embedded: an assistant is not offered if users cannot create chats'
   await page.getByText('You can’t start a chat with this assistant').waitFor();
   const offers = page.getByRole('link', { name: /^Sage/ }).or(page.getByRole('button', { name: /^Agree/ }));
   assert.equal(await offers.count(), 0);
+});
+
+browserTest('embedded: a first visit offers no new chat while it is still connecting', async (fixture) => {
+  fixture.server = await Server.start(...keys.map((key) => `tenants.demo.policy.${key}=false`));
+  const { page, link, token } = await fixture.signedOutDevice({ name: 'Ann', id: 'ann', server: fixture.server });
+  await page.goto('about:blank');
+  await page.routeWebSocket(/./, () => {}); // The socket opens, and never answers.
+  await page.goto(`${link.url}/#token=${token}`);
+  await page.getByRole('heading', { name: 'Chats' }).waitFor();
+  assert.equal(await page.getByRole('button', { name: /^New chat/ }).count(), 0);
+});
+
+browserTest('embedded: a secret chat is read-only if users can no longer create chats', async (fixture) => {
+  const [ann, bob] = await twoUsers(fixture);
+  await fixture.direct(ann, bob);
+  await ann.opens('Bob');
+  await choosesInChatMenu(ann, 'Start secret chat');
+  await ann.page.getByText('Stored on only two devices').waitFor();
+  await ann.writes('A secret');
+  await bob.row('A secret').waitFor();
+  await setsTimer(ann, '1 day');
+
+  fixture.server.settings.push('tenants.demo.policy.users_create_chats=false');
+  ann.refusals.push(403); // Her device still tries to tell Bob about the timer and the end of the chat.
+  await bob.closesPage();
+  ann.link.cut();
+  await fixture.server.killAndRestart();
+  ann.link.restore();
+  await ann.page.getByText('Secret chats are turned off').waitFor();
+  assert.equal(await ann.field.count(), 0);
+  assert.equal(await ann.page.getByText('New messages self-destruct').count(), 0);
+
+  const assertMenuOmits = async (name) => {
+    await ann.page.getByRole('menuitem').first().waitFor();
+    assert.deepEqual(await ann.page.getByRole('menuitem', { name }).allInnerTexts(), []);
+  };
+  await ann.log.getByText('A secret', { exact: true }).click({ button: 'right' });
+  await assertMenuOmits(/Reply|Edit|Delete/);
+  await ann.page.keyboard.press('Escape');
+  await ann.page.getByRole('button', { name: 'More', exact: true }).click();
+  await assertMenuOmits(/timer|Clear/);
+  await ann.page.getByRole('menuitem', { name: 'End secret chat' }).click();
+  await sheet(ann).getByText('deleted from this device').waitFor();
+  await confirms(ann, 'Delete');
+  await ann.row('A secret').waitFor({ state: 'detached' });
 });

@@ -11,6 +11,9 @@ import { onEvent } from './sync.ts';
 import { serverUrl } from '../api/platform.ts';
 import { purposes } from './consents.ts';
 
+/** A UserPermission is one that a policy key, such as `users_create_chats`, can leave to the app's backend. */
+export type UserPermission = 'create_chats' | 'change_members' | 'change_profiles';
+
 export type Feature =
   | 'friends'
   | 'followers'
@@ -20,7 +23,8 @@ export type Feature =
   | 'public_pages'
   | 'phone_numbers'
   | 'user_imports'
-  | 'restricted_sign_up';
+  | 'restricted_sign_up'
+  | `users_${UserPermission}`;
 
 const storageKey = 'kith-features';
 

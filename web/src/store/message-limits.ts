@@ -4,7 +4,8 @@
 import { signal } from '@preact/signals';
 import { call } from '../api/socket.ts';
 import type { MessageLimitsResponse } from '@kith/sdk/types';
-import { isSecret } from './encryption.ts';
+import { chatStates, isSecret } from './encryption.ts';
+import { offers, type UserPermission } from './features.ts';
 import { isSaved, moderates, type Dialog } from './dialog.ts';
 import { load, save } from './persist.ts';
 import { isLost, type Message } from '@kith/sdk/log';
@@ -39,11 +40,20 @@ onEvent(({ type }) => {
   ); // Retried on reconnect.
 });
 
-/** A UserPermission is one that a policy key, such as `users_create_chats`, can leave to the app's backend. */
-export type UserPermission = 'create_chats' | 'change_members' | 'change_profiles';
+/**
+ * usersMay reports whether users have a permission. The `needs` option of a method says which one it requires.
+ * Until the limits arrive, it uses the tenant's features, which load before the first render.
+ */
+export const usersMay = (permission: UserPermission): boolean =>
+  limits.value.now ? !limits.value[`cannot_${permission}`] : offers(`users_${permission}`);
 
-/** usersMay reports whether users have a permission. The `needs` option of a method says which one it requires. */
-export const usersMay = (permission: UserPermission): boolean => !limits.value[`cannot_${permission}`];
+/**
+ * isReadOnlySecret reports whether a conversation is a secret chat in which nothing reaches the peer: it has ended,
+ * or users may not create chats. The server cannot tell an old secret chat from a new one.
+ */
+export const isReadOnlySecret = (conversation = 0): boolean =>
+  isSecret(conversation) &&
+  (chatStates.value.get(conversation)?.block?.reason === 'closed' || !usersMay('create_chats'));
 
 /** limitsKnown resolves once the limits have been fetched, on this visit or an earlier one. */
 export const limitsKnown = new Promise<void>((resolve) => limits.subscribe(({ now }) => now && resolve()));
@@ -57,7 +67,7 @@ export const stillEditable = (sentAt: number) => within(sentAt, limits.value.edi
 export function revocable(d: Dialog, message: Message): boolean {
   const mine = message.by === me.value;
   if (isSaved(d) || d.former || isLost(message.seq)) return false;
-  if (isSecret(d.conversation_id)) return true;
+  if (isSecret(d.conversation_id)) return !isReadOnlySecret(d.conversation_id);
   if (d.peer)
     return (
       d.side !== 'ASKED' &&

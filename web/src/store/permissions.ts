@@ -5,8 +5,9 @@ import { hasPermission, type Permission } from '@kith/sdk/dialog';
 import type { Content, RightKind } from '@kith/sdk/types';
 import { rank, type Dialog } from './dialog.ts';
 import { isEncrypted } from './encrypted.ts';
+import type { UserPermission } from './features.ts';
 import { itemsOf } from './message-content.ts';
-import { usersMay, type UserPermission } from './message-limits.ts';
+import { isReadOnlySecret, usersMay } from './message-limits.ts';
 
 /** The rights that are of no use to a member if the policy leaves their actions to the app's backend. */
 const needs: Partial<Record<string, UserPermission>> = {
@@ -25,7 +26,8 @@ export const hasRight = (rights: readonly string[] | undefined, right: RightKind
 
 /** may reports whether the user has a permission in a conversation. */
 export function may(d: Dialog, act: Permission): boolean {
-  if (d.visitor || (act === 'pin' && isEncrypted(d.conversation_id))) return false;
+  if (d.visitor || isReadOnlySecret(d.conversation_id) || (act === 'pin' && isEncrypted(d.conversation_id)))
+    return false;
   return hasPermission(d, act) && isUsable(act.toUpperCase());
 }
 

@@ -3,7 +3,8 @@
 import { useEffect } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { connected } from '../../api/socket.ts';
-import { chatStates, deviceState, isRefused, isSecret } from '../../store/encryption.ts';
+import { deviceState, isRefused, isSecret } from '../../store/encryption.ts';
+import { isReadOnlySecret } from '../../store/message-limits.ts';
 import { isService, type Dialog } from '../../store/dialog.ts';
 import { isEncrypted } from '../../store/encrypted.ts';
 import { person } from '../../store/state.ts';
@@ -50,8 +51,7 @@ export function Conversation({ dialog: d, seq }: { dialog: Dialog; seq?: number 
   const seconds = useAutoDelete(conversation).value;
   const placed = useOnMap(d);
   const encrypted = isEncrypted(conversation);
-  const { block } = chatStates.value.get(conversation) ?? {};
-  const hasEnded = block?.reason === 'closed' || isRefused(conversation);
+  const hasEnded = isReadOnlySecret(conversation) || isRefused(conversation);
   const unusable = encrypted && (['locked', 'unavailable'].includes(deviceState.value) || hasEnded);
   const openThread = route.value.at === 'chat' ? route.value.thread : undefined;
   useOnlineCount(d);

@@ -1,6 +1,7 @@
 // The context menu of a chat list row.
 
 import { isSecret } from '../../store/encryption.ts';
+import { isReadOnlySecret } from '../../store/message-limits.ts';
 import { isMuted, isSaved, isService, type Dialog } from '../../store/dialog.ts';
 import { enqueue } from '../../store/outbox.ts';
 import { updateDialog, chats } from '../../store/state.ts';
@@ -89,6 +90,7 @@ export function chatMenu(position: MenuPosition, d: Dialog) {
     },
     ...chatMenuItems.display.all(d, position),
     !['PAGE', 'TRIBE', 'THREAD', 'ROOM'].includes(d.info?.type ?? '') &&
+      !isReadOnlySecret(conversation_id) &&
       d.side !== 'ASKED' && { icon: 'minus', name: t.clear, act: clear(false) },
     (Boolean(d.peer) || isSaved(d) || isService(d)) && {
       icon: 'bin',

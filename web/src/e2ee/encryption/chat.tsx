@@ -13,6 +13,7 @@ import type { MessageStatus } from '@kith/sdk/encryption/engine/api';
 import { acceptIdentity, openSafetyNumber } from './safety.tsx';
 import { endSecretChat, showError } from './secret.tsx';
 import { chatStates, deviceState, engine, isRefused, isSecret, state, trust } from '../../store/encryption.ts';
+import { isReadOnlySecret } from '../../store/message-limits.ts';
 import { strings } from './strings.ts';
 import { isKeyUnsaved } from './vault.ts';
 
@@ -91,6 +92,7 @@ export function SendingNotice({ dialog: d }: { dialog: Dialog }) {
         </button>
       </Notice>
     );
+  if (isReadOnlySecret(conversation)) return <Notice icon="lock" text={strings.secretChatsOff} />;
   if (isSecret(conversation) && person(d.peer!).blocked)
     return (
       <Notice icon="block" text={peopleStrings.youBlocked(nameOf(person(d.peer!)))}>

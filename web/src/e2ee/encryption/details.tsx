@@ -7,7 +7,8 @@ import { Icon } from '../../ui/icons.tsx';
 import { RowLabel, Select } from '../../ui/rows.tsx';
 import { openSafetyNumber } from './safety.tsx';
 import { confirmClearSecret, confirmEnd, setTimer, timerChoices, timerOf } from './secret.tsx';
-import { chatStates, isRefused, isSecret, trust } from '../../store/encryption.ts';
+import { isRefused, isSecret, trust } from '../../store/encryption.ts';
+import { isReadOnlySecret } from '../../store/message-limits.ts';
 import { strings } from './strings.ts';
 import { labels } from './labels.ts';
 
@@ -38,10 +39,11 @@ export const SafetyNumberRow = ({ user }: { user: string }) => (
 
 export function SecretChatRows({ dialog: d }: { dialog: Dialog }) {
   const chat = d.conversation_id!;
+  const isWritable = !isReadOnlySecret(chat);
   return (
     <>
       <MuteSettings dialog={d} />
-      {chatStates.value.get(chat)?.block?.reason !== 'closed' && (
+      {isWritable && (
         <Select
           name={labels.selfDestruct}
           hint={strings.timerDescription}
@@ -51,12 +53,14 @@ export function SecretChatRows({ dialog: d }: { dialog: Dialog }) {
         />
       )}
       <SafetyNumberRow user={d.peer!} />
-      <li>
-        <button class="wide" onClick={() => confirmClearSecret(d)}>
-          <Icon name="minus" />
-          {t.clear}
-        </button>
-      </li>
+      {isWritable && (
+        <li>
+          <button class="wide" onClick={() => confirmClearSecret(d)}>
+            <Icon name="minus" />
+            {t.clear}
+          </button>
+        </li>
+      )}
       <li>
         <button class="bad" onClick={() => confirmEnd(d)}>
           <Icon name="bin" />

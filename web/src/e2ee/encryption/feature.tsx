@@ -24,7 +24,7 @@ import { Icon } from '../../ui/icons.tsx';
 import { Lazy } from '../../ui/lazy.tsx';
 import { labels } from './labels.ts';
 import { startEncryption } from './start.ts';
-import { usersMay } from '../../store/message-limits.ts';
+import { isReadOnlySecret, usersMay } from '../../store/message-limits.ts';
 
 const loadChat = () => withStrings(import('./chat.tsx'));
 const loadDetails = () => withStrings(import('./details.tsx'));
@@ -108,6 +108,7 @@ const startSecretChat = async (user: string): Promise<unknown> => (await loadSec
 
 chatMenuItems.tools.add(({ conversation_id: chat = 0, peer, side }, position) => {
   const back = document.activeElement as HTMLElement | null;
+  if (isReadOnlySecret(chat)) return undefined;
   if (isSecret(chat))
     return {
       icon: 'hourglass',
@@ -131,7 +132,7 @@ clearConfirmations.add(
 );
 
 chatNotices.add((dialog) => {
-  const seconds = chatStates.value.get(dialog.conversation_id!)?.timer;
+  const seconds = !isReadOnlySecret(dialog.conversation_id) && chatStates.value.get(dialog.conversation_id!)?.timer;
   return seconds && <Lazy load={loadChat} name="SecretTimerNotice" props={{ seconds }} quiet />;
 });
 

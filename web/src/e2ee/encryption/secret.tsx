@@ -10,6 +10,7 @@ import { enqueue, lastError } from '../../store/outbox.ts';
 import { openMenu, type MenuPosition } from '../../ui/menu.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../../ui/sheet.tsx';
 import { chatStates, deviceState, engine } from '../../store/encryption.ts';
+import { isReadOnlySecret } from '../../store/message-limits.ts';
 import { strings } from './strings.ts';
 import { labels } from './labels.ts';
 
@@ -102,7 +103,12 @@ export const confirmClearSecret = (d: Dialog) =>
   );
 
 export const confirmEnd = (d: Dialog) =>
-  confirm(t.endSecretChat, strings.endDescription(titleOf(d)), t.delete, () => endSecretChat(d.conversation_id!));
+  confirm(
+    t.endSecretChat,
+    isReadOnlySecret(d.conversation_id) ? strings.endHereDescription : strings.endDescription(titleOf(d)),
+    t.delete,
+    () => endSecretChat(d.conversation_id!),
+  );
 
 export function endSecretChat(chat: number) {
   closeChat(chat);

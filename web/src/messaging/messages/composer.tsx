@@ -40,7 +40,7 @@ import { useMentions } from './mentions.tsx';
 import { sendMenu, sendLater, type SendOptions } from './schedule.ts';
 import { useSlowMode } from './slow-mode.ts';
 import { useStoredEdit } from './stored-edit.ts';
-import { stillEditable } from '../../store/message-limits.ts';
+import { isReadOnlySecret, stillEditable } from '../../store/message-limits.ts';
 import { isPoll } from './polls.ts';
 import { showsTyping, isThread } from '../../store/threads.ts';
 import { fetchMessage } from '../../store/fetch-message.ts';
@@ -115,6 +115,7 @@ export const editable = (d: Dialog, { by, body, at }: Message) =>
   !body.forwarded &&
   !body.via_bot &&
   !isPoll(body) &&
+  !isReadOnlySecret(d.conversation_id) &&
   (isSaved(d) || stillEditable(at));
 
 /** isPlain reports whether text is sent as typed. A model reads Markdown itself. */

@@ -77,10 +77,12 @@ export const en = {
   startAnotherDescription: 'You already have a secret chat with this person on this device.',
   start: 'Start',
   ended: 'This secret chat has ended.',
+  secretChatsOff: 'Secret chats are turned off on this server. You can still read this one.',
   timerDescription: 'Deletes new messages on both devices after they’re read',
   timerIs: (time: string) => `New messages self-destruct ${time} after they’re read`,
   off: 'Off',
   clearDescription: (name: string) => `All messages will be deleted for you and ${name}. This can’t be undone.`,
+  endHereDescription: 'The chat and its messages will be deleted from this device. This can’t be undone.',
   endDescription: (name: string) =>
     `The chat and its messages will be deleted for you and ${name}. This can’t be undone.`,
   locked: 'Link this device to read and send encrypted messages.',
