@@ -39,6 +39,13 @@ for (const [view, settings] of Object.entries({
   });
 }
 
+/** highlightContrast runs in the page. It returns the contrast ratio between a menu item's background and its menu's. */
+function highlightContrast(item) {
+  const { Color, getContrast } = globalThis.axe.commons.color;
+  const background = (element) => new Color().parseString(getComputedStyle(element).backgroundColor);
+  return getContrast(background(item.closest('.popup')), background(item));
+}
+
 for (const colorScheme of ['light', 'dark']) {
   browserTest(`menus, sheets and the sign-in page have no barrier: ${colorScheme}`, async (fixture) => {
     const ann = await fixture.person('Ann', { colorScheme, reducedMotion: 'reduce' });
@@ -56,6 +63,8 @@ for (const colorScheme of ['light', 'dark']) {
     };
     await ann.log.getByText('hello').click({ button: 'right' });
     await page.getByRole('menuitem', { name: 'Reply', exact: true }).waitFor();
+    await page.getByRole('menuitem', { name: 'Reply', exact: true }).hover();
+    await until(true, async () => (await page.locator('[role=menuitem]:hover').evaluate(highlightContrast)) > 1.1);
     await look('the menu of a message');
     await page.getByRole('button', { name: 'Add', exact: true }).click();
     await page.getByRole('menuitem', { name: 'Poll' }).click();

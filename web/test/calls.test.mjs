@@ -90,6 +90,7 @@ browserTest('calls: a user who answers without a microphone listens, and can unm
   await callScreen(bob).getByText('Allow microphone access').waitFor();
   await callScreen(ann).getByRole('img', { name: 'Microphone off' }).waitFor();
   await fixture.screenshot(bob, 'call-listening');
+  await callScreen(bob).getByRole('button', { name: 'Devices', disabled: true }).waitFor(); // There is none to choose.
   await bob.context.grantPermissions(['microphone']);
   await pressesInCall(bob, 'Unmute');
   await decodesMedia(ann, { video: false });

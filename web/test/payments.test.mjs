@@ -52,6 +52,7 @@ browserTest('payments: a user buys a T-shirt, and deletes the saved payment data
   await sheet.getByLabel('Street address').fill('Lindenweg 5');
   await sheet.getByLabel('City', { exact: true }).fill('Berlin');
   await sheet.getByRole('combobox').selectOption('DE');
+  assert.equal(await sheet.locator('select ~ svg').count(), 0, 'the field already draws an arrow');
   await until(true, async () => (await ann.storedData()).includes('"country_code":"DE"'));
   assert.doesNotMatch(await ann.storedData(), /4242 4242/);
   await ann.page.reload();

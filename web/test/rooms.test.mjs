@@ -28,6 +28,9 @@ browserTest('three people talk in a room, one is removed, and nothing is kept', 
   await ann.sees('before anybody came');
   await presses(ann, 'Room settings');
   const link = new URL(await ann.page.locator('dialog .link').innerText());
+  const placeholderColor = (name) =>
+    ann.page.getByRole('textbox', { name }).evaluate((field) => getComputedStyle(field, '::placeholder').color);
+  assert.equal(await placeholderColor('Announcement'), await placeholderColor('Name'));
   await ann.page.getByRole('textbox', { name: 'Announcement' }).fill('Kick-off is at eight. Be kind.');
   await presses(ann, 'Save');
   await presses(ann, 'Close');

@@ -4,7 +4,6 @@ import type { Signal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import type { Invoice, OrderInfo, ShippingAddress } from '@kith/sdk/types';
 import { countries } from '../../i18n/countries.ts';
-import { Icon } from '../../ui/icons.tsx';
 import { Field } from './fields.tsx';
 import { strings } from './strings.ts';
 
@@ -56,7 +55,6 @@ function AddressFields({ value = {}, set }: { value?: ShippingAddress; set: (add
               </option>
             ))}
           </select>
-          <Icon name="down" small />
         </span>
       </label>
     </div>

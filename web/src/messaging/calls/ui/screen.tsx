@@ -7,7 +7,7 @@ import { Icon } from '../../../ui/icons.tsx';
 import { openSheet } from '../../../ui/sheet.tsx';
 import { canSendVideo, dismissCall } from '../actions.ts';
 import { canShareScreen, setCamera, shareScreen } from '../devices.ts';
-import { deviceProblem, localMedia, type ActiveCall, type EndReason } from '../state.ts';
+import { deviceProblem, devices, localMedia, type ActiveCall, type EndReason } from '../state.ts';
 import { chooseAndCall } from './start.ts';
 import { strings } from '../strings.ts';
 import { chatStrings } from './chat-strings.ts';
@@ -74,7 +74,12 @@ function Controls({ starting }: { starting: boolean }) {
           onClick={() => shareScreen(!screen)}
         />
       )}
-      <Control icon="settings" label={strings.devices} disabled={starting} onClick={() => openSheet(DeviceSheet)} />
+      <Control
+        icon="settings"
+        label={strings.devices}
+        disabled={starting || !devices.value.length}
+        onClick={() => openSheet(DeviceSheet)}
+      />
       <HangUpButton />
     </div>
   );
