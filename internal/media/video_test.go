@@ -103,7 +103,7 @@ func cleanVideo(t testing.TB, file []byte) ([]byte, error) {
 }
 
 func content(file []byte, path ...string) []byte {
-	b := newBoxReader(bytes.NewReader(file), int64(len(file)), maxBoxes, 0).find(box{end: int64(len(file))}, path...)
+	b := newBoxReader(bytes.NewReader(file), int64(len(file)), maxBoxes, 0).find(mp4Box{end: int64(len(file))}, path...)
 	return file[b.body:b.end]
 }
 

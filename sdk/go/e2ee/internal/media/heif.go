@@ -20,7 +20,7 @@ var (
 )
 
 // blankItems blanks all items of a meta box that are not images, and returns the extents of the images.
-func (p *mp4Parser) blankItems(meta box) (images []span) {
+func (p *mp4Parser) blankItems(meta mp4Box) (images []span) {
 	isImage, anyCoded := p.imageItems(p.find(meta, "iinf"))
 	if pitm := p.find(meta, "pitm"); pitm.name != "" && p.heif {
 		if version, fields := p.fullBox(pitm); !anyCoded || !isImage[p.take(fields, idBytes(version > 0))] {
@@ -52,7 +52,7 @@ func (p *mp4Parser) blankItems(meta box) (images []span) {
 // imageItems returns the IDs of the image items, and blanks all item names. It changes the type of
 // non-image items to "free" so that readers skip them, because libavif rejects a file whose Exif item is
 // all zeros.
-func (p *mp4Parser) imageItems(iinf box) (isImage map[uint64]bool, anyCoded bool) {
+func (p *mp4Parser) imageItems(iinf mp4Box) (isImage map[uint64]bool, anyCoded bool) {
 	isImage = map[uint64]bool{}
 	version, _ := p.fullBox(iinf)
 	for entry := range p.named(iinf.skip(4+idBytes(version > 0)), "infe") {
@@ -74,7 +74,7 @@ func (p *mp4Parser) imageItems(iinf box) (isImage map[uint64]bool, anyCoded bool
 }
 
 // extents yields the item ID and file range of each extent in a meta box's iloc.
-func (p *mp4Parser) extents(meta box) iter.Seq2[uint64, span] {
+func (p *mp4Parser) extents(meta mp4Box) iter.Seq2[uint64, span] {
 	const inIdat = 1 // construction_method; 0 is a file offset, and 2 an offset in another item
 	return func(yield func(uint64, span) bool) {
 		idat := p.find(meta, "idat")
@@ -124,7 +124,7 @@ func (p *mp4Parser) blankMediaExcept(images []span) {
 }
 
 // fullBox returns the version of a box, and the fields after its flags.
-func (p *mp4Parser) fullBox(b box) (version uint64, fields *span) {
+func (p *mp4Parser) fullBox(b mp4Box) (version uint64, fields *span) {
 	fields = &span{b.body, b.end}
 	return p.take(fields, 4) >> 24, fields
 }

@@ -31,7 +31,7 @@ func (c sampleChunk) bytes() uint64 {
 // clamp limits an offset or length to the file's size, so that sums cannot overflow.
 func (m *boxReader) clamp(n uint64) int64 { return int64(min(n, uint64(m.size))) }
 
-func (m *boxReader) trackID(track box) uint32 {
+func (m *boxReader) trackID(track mp4Box) uint32 {
 	var tkhd mp4.Tkhd
 	m.decode(m.find(track, "tkhd"), &tkhd)
 	return tkhd.TrackID
@@ -39,7 +39,7 @@ func (m *boxReader) trackID(track box) uint32 {
 
 // tableChunks yields the chunks in a track's sample table: stco or co64 lists their offsets, stsc their
 // sample counts, and stsz the sample sizes.
-func (m *boxReader) tableChunks(track box) iter.Seq[sampleChunk] {
+func (m *boxReader) tableChunks(track mp4Box) iter.Seq[sampleChunk] {
 	return func(yield func(sampleChunk) bool) {
 		table := m.find(track, "mdia", "minf", "stbl")
 		stco := &mp4.Stco{}
@@ -88,7 +88,7 @@ func (r *trackRun) GetFieldLength(name string, ctx mp4.Context) uint {
 }
 
 // eachFragmentChunk calls visit for each chunk in the given moof boxes. defaults is the mvex box.
-func (m *boxReader) eachFragmentChunk(defaults box, fragments iter.Seq[box], visit func(trackID uint32, c sampleChunk)) {
+func (m *boxReader) eachFragmentChunk(defaults mp4Box, fragments iter.Seq[mp4Box], visit func(trackID uint32, c sampleChunk)) {
 	defaultSizes := map[uint32]uint32{}
 	for b := range m.named(defaults, "trex") {
 		var trex mp4.Trex

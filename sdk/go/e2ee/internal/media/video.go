@@ -47,11 +47,11 @@ type mp4Parser struct {
 	boxReader
 	heif           bool
 	movies         int
-	defaults       box    // mvex
-	fragments      []box  // each moof
-	itemBoxes      []box  // each meta that has items
-	media          []span // the payload of each mdat and idat, in file order
-	metadataTracks []box
+	defaults       mp4Box   // mvex
+	fragments      []mp4Box // each moof
+	itemBoxes      []mp4Box // each meta that has items
+	media          []span   // the payload of each mdat and idat, in file order
+	metadataTracks []mp4Box
 	samplesLeft    int64 // metadata samples that can still be processed
 	sampleBytes    int64
 }
@@ -74,7 +74,7 @@ func parseMP4(c *container, share int64) {
 	p.blankMetadataTracks()
 }
 
-func (p *mp4Parser) enter(parent box) {
+func (p *mp4Parser) enter(parent mp4Box) {
 	for b := range p.boxes(parent) {
 		needed := slices.Contains(neededBoxes[parent.name], b.name)
 		switch top := parent.name == ""; {
@@ -101,12 +101,12 @@ func (p *mp4Parser) enter(parent box) {
 }
 
 // free turns a box into zeroed free space.
-func (p *mp4Parser) free(b box) {
+func (p *mp4Parser) free(b mp4Box) {
 	p.patch(b.start+4, "free")
 	p.blank(b.body, b.end)
 }
 
-func (p *mp4Parser) keep(b box) {
+func (p *mp4Parser) keep(b mp4Box) {
 	switch b.name {
 	case "moov":
 		p.movies++
