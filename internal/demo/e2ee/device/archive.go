@@ -31,8 +31,8 @@ const (
 	partFile = "backup-part"
 )
 
-// A summary is the data of the vault's item for a backup.
-type summary struct {
+// A backupManifest is the data of the vault's item for a backup.
+type backupManifest struct {
 	Item    string `json:"item"`
 	Kinds   string `json:"kinds"`
 	SavedAt int64  `json:"savedAt,omitzero"`
@@ -45,7 +45,7 @@ type archive struct {
 	recovery *age.X25519Identity
 	version  uint64 // 0 if the backup does not exist
 	ttl      uint32
-	summary  summary
+	manifest backupManifest
 	parts    []*archivedPart
 	single   string // the item's ref, which the next write turns into a part
 }
@@ -53,13 +53,13 @@ type archive struct {
 type archivedPart struct {
 	ref   string
 	kind  byte
-	items []item // nil until the device has read or written the part
+	items []partItem // nil until the device has read or written the part
 }
 
 // A partIndex is the row with the items of a part. Only the server's list says which parts exist.
 type partIndex struct {
 	Ref   string
-	Items []item
+	Items []partItem
 }
 
 func (d *Device) openArchive() (*archive, error) {
@@ -67,7 +67,7 @@ func (d *Device) openArchive() (*archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &archive{device: d, recovery: recovery, summary: summary{Item: backupItem}}
+	a := &archive{device: d, recovery: recovery, manifest: backupManifest{Item: backupItem}}
 	stored, err := d.getItem(backupItem)
 	if hasReason(err, "vault_item_not_found") {
 		d.store.deleteAll(prefixOf("part"))
@@ -76,11 +76,11 @@ func (d *Device) openArchive() (*archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	var read summary
+	var read backupManifest
 	if plain, err := unseal(recovery, stored.Data); err != nil || !parseJSON(plain, &read) || read.Item != backupItem {
 		return nil, errDecryption
 	}
-	a.summary = read
+	a.manifest = read
 	a.version = stored.Version
 	a.single = stored.Ref
 	if stored.ExpiresAt > 0 {
@@ -108,7 +108,7 @@ func (a *archive) loadIndexes() {
 }
 
 func (a *archive) remember(p *archivedPart, content *part) {
-	p.items = append([]item{}, content.items()...)
+	p.items = append([]partItem{}, content.items()...)
 	p.kind = messagePart
 	if content.hasFiles() {
 		p.kind = filePart
@@ -120,7 +120,7 @@ func (a *archive) ofKind(kind byte) []*archivedPart {
 	return slices.DeleteFunc(slices.Clone(a.parts), func(p *archivedPart) bool { return p.kind != kind })
 }
 
-// put stores the summary, and adds and removes parts.
+// put stores the manifest, and adds and removes parts.
 func (a *archive) put(added, removed []*archivedPart) error {
 	req := &api.PutVaultItemRequest{RequestId: rand.Text(), Name: backupItem, Version: a.version, TtlSeconds: a.ttl}
 	parts := slices.DeleteFunc(slices.Concat(without(a.parts, removed...), added), func(p *archivedPart) bool {
@@ -136,9 +136,9 @@ func (a *archive) put(added, removed []*archivedPart) error {
 	for _, p := range removed {
 		req.RemoveParts = append(req.RemoveParts, p.ref)
 	}
-	a.summary.Kinds = kinds.String()
+	a.manifest.Kinds = kinds.String()
 	var err error
-	if req.Data, err = seal(a.recovery.Recipient(), encodeJSON(a.summary)); err != nil {
+	if req.Data, err = seal(a.recovery.Recipient(), encodeJSON(a.manifest)); err != nil {
 		return err
 	}
 	resp := &api.PutVaultItemResponse{}

@@ -4,6 +4,7 @@ package device
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"maps"
 	"slices"
 
@@ -80,7 +81,7 @@ func (d *Device) chat(id uint64) *Chat {
 		return nil
 	}
 	if c.stored == nil {
-		c.stored = encodeJSON(c)
+		c.stored = c.encode()
 	}
 	d.touched[id] = c
 	return c
@@ -115,13 +116,16 @@ func (c *Chat) remove() {
 	d.changed[c.ID] = true
 }
 
+// encode leaves out zero fields, because every start decodes all chats.
+func (c *Chat) encode() []byte { return encodeJSON(c, json.OmitZeroStructFields(true)) }
+
 func (c *Chat) stage() {
 	d := c.device
 	if c.isLastStale {
 		c.isLastStale = false
 		c.summarize()
 	}
-	if data := encodeJSON(c); !bytes.Equal(data, c.stored) {
+	if data := c.encode(); !bytes.Equal(data, c.stored) {
 		d.store.staged[keyOf("chat", c.ID)] = data
 		d.changed[c.ID] = true
 		c.stored = data

@@ -60,8 +60,8 @@ type download struct {
 	Chat uint64
 }
 
-// A trashed is the row of a file to delete from the host and, if it has a token, from the server.
-type trashed struct {
+// A trashedFile is the row of a file to delete from the host and, if it has a token, from the server.
+type trashedFile struct {
 	Name        string
 	Ref         string
 	DeleteToken string
@@ -116,14 +116,14 @@ func (d *Device) releaseFile(ref string, fromServer bool) {
 	}
 	d.store.delete(keyOf("file", ref))
 	d.store.delete(keyOf("download", ref))
-	unwanted := trashed{Name: file.Name}
+	unwanted := trashedFile{Name: file.Name}
 	if fromServer {
-		unwanted = trashed{file.Name, ref, file.Key.DeleteToken}
+		unwanted = trashedFile{file.Name, ref, file.Key.DeleteToken}
 	}
 	d.discard(unwanted)
 }
 
-func (d *Device) discard(file trashed) {
+func (d *Device) discard(file trashedFile) {
 	d.store.put(keyOf("trash", file.Name), file)
 	d.state.HasTrash = true
 }
@@ -136,7 +136,7 @@ func (d *Device) emptyTrash() error {
 	if err := d.commit(); err != nil {
 		return err
 	}
-	for _, file := range scan[trashed](d.store, prefixOf("trash")) {
+	for _, file := range scan[trashedFile](d.store, prefixOf("trash")) {
 		if err := d.host.DeleteFile(file.Name); err != nil {
 			return err
 		}
@@ -195,11 +195,11 @@ func (d *Device) Fetch(ref string) error {
 func (d *Device) markKept(written *storedFile) {
 	file := d.file(written.Ref)
 	if file == nil || file.IsKept && file.Name != written.Name {
-		d.discard(trashed{Name: written.Name})
+		d.discard(trashedFile{Name: written.Name})
 		return
 	}
 	if file.Name != written.Name {
-		d.discard(trashed{Name: file.Name})
+		d.discard(trashedFile{Name: file.Name})
 	}
 	file.Name = written.Name
 	file.IsKept = true

@@ -71,7 +71,7 @@ func (c *Chat) requestRepairs() error {
 		if err := d.fetchKeys(author); ignoreRefusal(err) != nil {
 			return err
 		}
-		var events []outgoing
+		var events []outgoingEvent
 		for batch := range slices.Chunk(seqs, maxTargets) {
 			events = append(events, toEach(d.keysOf(author).Devices, "kith.repair", repairRequest{c.ID, batch})...)
 		}
@@ -111,11 +111,11 @@ func (c *Chat) answerRepairs() error {
 		}
 		isListed := slices.Contains(d.keysOf(requester.User).Devices, requester) // It may have been signed out.
 		isMember := slices.Contains(c.Members, requester.User)
-		var events []outgoing
+		var events []outgoingEvent
 		for _, seq := range slices.Compact(slices.Sorted(slices.Values(seqs))) {
 			r := c.row(seq)
 			if isListed && isMember && r != nil && r.Readers[requester.User] == requester.Master && d.now()-r.At < repairWindow {
-				events = append(events, outgoing{to: requester, eventType: "kith.resend", content: resend{c.ID, seq, r.Payload, r.Key}})
+				events = append(events, outgoingEvent{to: requester, eventType: "kith.resend", content: resend{c.ID, seq, r.Payload, r.Key}})
 			}
 		}
 		if len(events) > 0 {

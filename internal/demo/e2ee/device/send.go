@@ -7,6 +7,8 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 
+	"google.golang.org/protobuf/proto"
+
 	api "kith.example/actors/pb"
 	"kith.example/internal/demo/e2ee/ratchet"
 )
@@ -38,13 +40,13 @@ func (c *Chat) sentKey(id string) string { return keyOf("sent", c.ID, id) }
 // Send sends a message once, however often it is called with the same request ID. Calls of Send, Edit and React for one
 // chat must not overlap.
 func (d *Device) Send(req *api.SendRequest) (*api.SendResponse, error) {
-	p := &payload{Type: "message", ID: req.RequestId, content: req.Content, Files: map[string]FileKey{}}
+	p := &payload{Type: "message", ID: req.RequestId, content: proto.CloneOf(req.Content), Files: map[string]FileKey{}}
 	options := &api.SendRequest{AutoDeleteSeconds: req.AutoDeleteSeconds, Silent: req.Silent, LastSeenSeq: req.LastSeenSeq, Epoch: req.Epoch}
 	return d.send(req.ConversationId, p, options, func(c *Chat) error {
 		for _, ref := range refsOf(req.Content) {
 			if file := d.file(ref); file != nil {
 				p.Files[ref] = file.Key
-				file.Properties.fillIn(req.Content, ref)
+				file.Properties.fillIn(p.content, ref)
 			}
 		}
 		if req.Reply.GetSeq() == 0 {
@@ -111,11 +113,17 @@ func (c *Chat) target(seq uint64, epoch string) (*row, error) {
 	return r, nil
 }
 
+// payloadID returns a request's ID, or its hash if it is too long.
+func payloadID(requestID string) string {
+	if len(requestID) > maxIDBytes {
+		return unpadded.EncodeToString(new(sha256.Sum256([]byte(requestID)))[:])
+	}
+	return requestID
+}
+
 // send uses the request ID as the payload ID. complete fills in the payload, unless it has been sent already.
 func (d *Device) send(id uint64, p *payload, options *api.SendRequest, complete func(*Chat) error) (*api.SendResponse, error) {
-	if len(p.ID) > maxIDBytes {
-		p.ID = unpadded.EncodeToString(new(sha256.Sum256([]byte(p.ID)))[:])
-	}
+	p.ID = payloadID(p.ID)
 	c, err := d.writableChat(id)
 	if err != nil {
 		return nil, err

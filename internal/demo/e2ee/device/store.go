@@ -270,8 +270,8 @@ func (s *store) commit() error {
 var lenient = jsontext.AllowInvalidUTF8(true)
 
 // encodeJSON encodes a value of this package.
-func encodeJSON(value any) []byte {
-	data, err := json.Marshal(value, json.Deterministic(true), lenient)
+func encodeJSON(value any, options ...json.Options) []byte {
+	data, err := json.Marshal(value, append(options, json.Deterministic(true), lenient)...)
 	if err != nil {
 		panic(err)
 	}

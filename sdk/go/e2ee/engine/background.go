@@ -20,6 +20,7 @@ type background struct {
 	isConnected     bool
 	isScheduleStale bool  // the device may have changed since nextSync was computed
 	nextSync        int64 // the result of Device.NextSync
+	restores        int   // in progress; they pause downloads, which would fetch the backup's files a second time
 
 	sync, expiry, downloads job
 }
@@ -59,7 +60,7 @@ func (e *Engine) startDueWork() (wakeAt int64) {
 		if e.isConnected {
 			next = min(next, e.schedule(&e.sync, e.nextSync, e.syncDevice))
 		}
-		if e.isConnected && e.device.HasDownloads() {
+		if e.isConnected && e.restores == 0 && e.device.HasDownloads() {
 			next = min(next, e.schedule(&e.downloads, 0, e.download))
 		}
 		if len(e.tasks.runnable) == 0 || e.tasks.exclusive != nil {

@@ -12,6 +12,8 @@ func backUp(e *Engine, req *pb.BackUpRequest) (proto.Message, error) {
 }
 
 func restore(e *Engine, _ *pb.Empty) (proto.Message, error) {
+	e.restores++
+	defer func() { e.restores-- }()
 	return e.useBackup((*device.Device).Restore)
 }
 

@@ -25,24 +25,24 @@ var errNotOpen = &device.Error{Code: "storage", Reason: "store_not_open", Messag
 
 // An Engine is one device of one user. It is not safe for concurrent use.
 type Engine struct {
-	tasks     *scheduler
-	outputs   []*pb.Output
-	questions map[uint64]*question
-	lastID    uint64
-	now       int64
-	isJSON    bool
+	tasks   *scheduler
+	outputs []*pb.Output
+	pending map[uint64]*pendingOutput
+	lastID  uint64
+	now     int64
+	isJSON  bool
 
 	config *device.Config // nil until the store has opened
 	device *device.Device // nil until then, and replaced after a failure
 
 	background
-	published published
+	published publishedState
 	receipts  overtakingReceipts
 }
 
 // New returns an engine that waits for its `open` input.
 func New() *Engine {
-	return &Engine{tasks: newScheduler(), questions: map[uint64]*question{}, receipts: overtakingReceipts{}}
+	return &Engine{tasks: newScheduler(), pending: map[uint64]*pendingOutput{}, receipts: overtakingReceipts{}}
 }
 
 // Close frees the engine. Work that was not stored is dropped, as in a crash.
@@ -64,10 +64,10 @@ func (e *Engine) Exchange(in *pb.Input) *pb.Outputs {
 	case *pb.Input_Connected:
 		e.setConnected(in.Connected)
 	case *pb.Input_Answer:
-		if q := e.questions[in.Answer.GetId()]; q != nil {
-			delete(e.questions, in.Answer.Id)
-			q.answer = in.Answer
-			e.tasks.wake(q.task)
+		if waiting := e.pending[in.Answer.GetId()]; waiting != nil {
+			delete(e.pending, in.Answer.Id)
+			waiting.answer = in.Answer
+			e.tasks.wake(waiting.task)
 		}
 	}
 	e.tasks.run()

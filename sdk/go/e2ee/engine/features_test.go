@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"errors"
 	"image"
 	"image/jpeg"
 	"maps"
@@ -14,6 +15,7 @@ import (
 
 	"kith.example/sdk/go/api"
 	pb "kith.example/sdk/go/e2ee/enginepb"
+	"kith.example/sdk/go/transport"
 )
 
 func randomFile(size int) []byte {
@@ -87,6 +89,7 @@ func TestBackUp_RestoresAllButDeletedMessages(t *testing.T) {
 	clear(ann.files)
 	must(t, ann.restart())
 	ann.call("Engine.Unlock", key, nil)
+	must(t, ann.feed(&pb.Input{Type: &pb.Input_Connected{Connected: true}})) // The server also has the file.
 	ann.call("Engine.Restore", &pb.Empty{}, result)
 	if want := (&pb.BackupResult{Messages: 2, Files: 1}); !proto.Equal(result, want) {
 		t.Errorf("the restore has %v, want %v", result, want)
@@ -195,4 +198,51 @@ func TestSend_WorksRightAfterRejoining(t *testing.T) {
 	bob.call("Groups.Join", &api.JoinRequest{ConversationId: group}, nil)
 	bob.send(group, "back")
 	ann.await(group, "back")
+}
+
+// startSecretChat returns Ann's ID of a secret chat that Bob has not accepted yet.
+func startSecretChat(ann, bob *phone) uint64 {
+	ann.t.Helper()
+	ann.call("Directs.Open", &api.OpenDirectRequest{UserId: bob.user}, nil)
+	bob.call("Directs.Open", &api.OpenDirectRequest{UserId: ann.user}, nil)
+	secret := &pb.ChatRequest{}
+	ann.call("Engine.StartSecretChat", &pb.UserRequest{UserId: bob.user}, secret)
+	return secret.ConversationId
+}
+
+// awaitAccepted syncs until a secret chat can send.
+func awaitAccepted(inviter, invitee *phone, secret uint64) {
+	inviter.t.Helper()
+	eventually(inviter.t, "the secret chat is accepted", func() bool {
+		inviter.ahead += time.Second // An invitation is repeated with backoff.
+		inviter.sync()
+		invitee.sync()
+		return inviter.chats[secret].Status.Blocked == ""
+	})
+}
+
+func TestSend_IsBlockedUntilSecretChatIsAccepted(t *testing.T) {
+	t.Parallel()
+	newPhone := startServer(t)
+	ann := newPhone("ann")
+	bob := newPhone("bob")
+	secret := startSecretChat(ann, bob)
+	err := ann.try("Messages.Send", sendRequest(secret, "hello"), nil)
+	if e, ok := errors.AsType[*transport.Error](err); !ok || e.Code != "blocked" || e.Reason != "pending" {
+		t.Errorf("Send before the other device has accepted = %v, want blocked and pending", err)
+	}
+	if got := ann.texts(secret); len(got) > 0 {
+		t.Errorf("the chat has %q", got)
+	}
+	awaitAccepted(ann, bob, secret)
+	seq := ann.send(secret, "hello")
+
+	bob.call("Engine.ResetIdentity", &pb.Empty{}, nil)
+	ann.call("Engine.Safety", &pb.UserRequest{UserId: "bob"}, nil)
+	if err := ann.try("Messages.Send", sendRequest(secret, "held"), nil); reasonOf(err) != "identity_changed" {
+		t.Errorf("Send after the identity has changed = %v, want identity_changed", err)
+	}
+	if again := ann.send(secret, "hello"); again != seq {
+		t.Errorf("a repeated request has the seq %d, want %d", again, seq)
+	}
 }

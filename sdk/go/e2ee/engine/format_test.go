@@ -32,12 +32,12 @@ func newSavedStore(t *testing.T) savedStore {
 	ann.call("Messages.Edit", &api.EditRequest{ConversationId: group, RequestId: "edit", Seq: seq, Content: text("hello")}, nil)
 	ref := bob.sendFile(group, "file", []byte("content"))
 	ann.await(group, "hello", "file")
-	secret := &pb.ChatRequest{}
-	ann.call("Engine.StartSecretChat", &pb.UserRequest{UserId: "bob"}, secret)
-	ann.send(secret.ConversationId, "queued")
+	secret := startSecretChat(ann, bob)
+	awaitAccepted(ann, bob, secret)
+	ann.send(secret, "queued")
 	key := &pb.RecoveryKeyValue{}
 	ann.call("Engine.RecoveryKey", &pb.Empty{}, key)
-	return savedStore{ann.key, ann.rows, ann.files, group, secret.ConversationId, ref, key.RecoveryKey}
+	return savedStore{ann.key, ann.rows, ann.files, group, secret, ref, key.RecoveryKey}
 }
 
 func TestOpen_ReadsEveryStoredFormat(t *testing.T) {
@@ -59,10 +59,10 @@ func TestOpen_ReadsEveryStoredFormat(t *testing.T) {
 		must(t, p.restart())
 		key := &pb.RecoveryKeyValue{}
 		p.call("Engine.RecoveryKey", &pb.Empty{}, key)
-		p.send(saved.Secret, "new")
+		p.call("Timers.SetAutoDelete", &api.SetAutoDeleteRequest{ConversationId: saved.Secret, Seconds: 60}, nil) // It extends the queue.
 		got := slices.Concat(p.texts(saved.Group), p.texts(saved.Secret), p.chats[saved.Group].Status.NewMembers)
 		got = append(got, string(p.readFile(saved.Ref)), key.RecoveryKey)
-		if want := []string{"hello", "file", "queued", "new", "bob", "content", saved.RecoveryKey}; !slices.Equal(got, want) {
+		if want := []string{"hello", "file", "queued", "bob", "content", saved.RecoveryKey}; !slices.Equal(got, want) {
 			t.Errorf("%s has %q, want %q", path, got, want)
 		}
 		p.engine.Close()

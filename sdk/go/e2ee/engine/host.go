@@ -13,8 +13,8 @@ import (
 // A host implements device.Host with outputs, and suspends the current task until their answers arrive.
 type host struct{ *Engine }
 
-// A question is an output that waits for its answer.
-type question struct {
+// A pendingOutput is an output that waits for its answer.
+type pendingOutput struct {
 	task   *task
 	answer *pb.Answer
 }
@@ -22,14 +22,14 @@ type question struct {
 func (e *Engine) ask(out *pb.Output) (*pb.Answer, error) {
 	e.lastID++
 	out.Id = e.lastID
-	q := &question{task: e.tasks.current}
-	e.questions[out.Id] = q
+	waiting := &pendingOutput{task: e.tasks.current}
+	e.pending[out.Id] = waiting
 	e.emit(out)
 	e.tasks.park()
-	if failure := q.answer.Error; failure != nil {
+	if failure := waiting.answer.Error; failure != nil {
 		return nil, &device.Error{Code: failure.Code, Reason: failure.Reason, Message: failure.Message, Params: failure.Params}
 	}
-	return q.answer, nil
+	return waiting.answer, nil
 }
 
 // askStorage reports any failure with the code "storage", so that no request is dropped because of it.

@@ -59,14 +59,19 @@ func acts[T any, Req message[T]](act func(*device.Device, Req) error) handler {
 	return writes(func(d *device.Device, req Req) (proto.Message, error) { return nil, act(d, req) })
 }
 
-// sends is like writes, but runs one request of a chat at a time, even while the device yields.
+// sends is like writes, but runs one request of a chat at a time, even while the device yields. The requests of a blocked
+// secret chat stay in the SDK's outbox, so that they do not show as sent.
 func sends[T any, Req interface {
 	message[T]
 	GetConversationId() uint64
+	GetRequestId() string
 }](answer func(*device.Device, Req) (proto.Message, error)) handler {
 	return handle(func(e *Engine, req Req) (resp proto.Message, err error) {
 		err = e.tasks.holding(fmt.Sprint("send ", req.GetConversationId()), func() error {
 			return e.change(func(d *device.Device) (err error) {
+				if err := d.CheckDeliverable(req.GetConversationId(), req.GetRequestId()); err != nil {
+					return err
+				}
 				resp, err = answer(d, req)
 				return err
 			})

@@ -1,14 +1,16 @@
 package engine
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	pb "kith.example/sdk/go/e2ee/enginepb"
 	"kith.example/sdk/go/e2ee/internal/device"
 )
 
-// published has what the host was last told, so that it is not told again.
-type published struct {
+// A publishedState has what the host was last told, so that it is not told again.
+type publishedState struct {
 	status      *pb.DeviceStatus
 	chats       map[uint64]*pb.ChatUpdate
 	needsReload bool // the device was loaded again, so the host may have seen messages that were not stored
@@ -64,22 +66,24 @@ func (e *Engine) publishChat(id uint64, c *device.Chat, reload bool) {
 
 // updateOf describes a chat, which is nil if it is gone.
 func updateOf(id uint64, c *device.Chat) *pb.ChatUpdate {
-	removed := &pb.ChatUpdate{Status: &pb.ChatStatus{ConversationId: id}, Removed: true}
+	removed := func() *pb.ChatUpdate {
+		return &pb.ChatUpdate{Status: &pb.ChatStatus{ConversationId: id}, Removed: true}
+	}
 	if c == nil {
-		return removed
+		return removed()
 	}
 	blocked, users := c.Blocked()
 	update := &pb.ChatUpdate{
-		Status: proto.CloneOf(&pb.ChatStatus{
+		Status: &pb.ChatStatus{
 			ConversationId:      id,
 			Peer:                c.Peer,
-			Members:             c.Members,
-			NewMembers:          c.NewMembers,
+			Members:             slices.Clone(c.Members),
+			NewMembers:          slices.Clone(c.NewMembers),
 			Blocked:             blocked,
-			BlockedBy:           users,
+			BlockedBy:           slices.Clone(users),
 			CanAllowUnencrypted: c.CanAllowUnencrypted(),
 			Secret:              c.Secret != nil,
-		}),
+		},
 		Last:  c.LastMessage(),
 		Draft: c.LocalDraft(),
 	}
@@ -87,7 +91,7 @@ func updateOf(id uint64, c *device.Chat) *pb.ChatUpdate {
 		update.Local = c.LocalDialog()
 	}
 	if device.IsLocal(id) && update.Local.Left {
-		return removed
+		return removed()
 	}
 	return update
 }

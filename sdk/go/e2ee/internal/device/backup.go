@@ -85,8 +85,8 @@ func (b *backupRun) run() error {
 		}
 	}
 	b.result.DamagedParts = len(b.ofKind(damagedPart))
-	b.summary.SavedAt = b.device.now()
-	b.summary.Problem = b.result.Problem
+	b.manifest.SavedAt = b.device.now()
+	b.manifest.Problem = b.result.Problem
 	return b.put(nil, nil)
 }
 
@@ -144,7 +144,7 @@ func (b *backupRun) rewrite(parts []*archivedPart) error {
 		}
 		removed = append(removed, p)
 		for _, e := range content.entries {
-			if version, ok := saved[e.key()]; ok && e.Version >= version && !b.device.isDeleted(e.item) {
+			if version, ok := saved[e.key()]; ok && e.Version >= version && !b.device.isDeleted(e.partItem) {
 				merged.entries = append(merged.entries, e)
 				delete(saved, e.key())
 			}
@@ -193,10 +193,10 @@ func (d *Device) backedUpChats() (chats []backedUpChat) {
 }
 
 // unsavedItems returns the messages and pieces that the backup lacks.
-func (b *backupRun) unsavedItems() (messages, pieces []item, err error) {
+func (b *backupRun) unsavedItems() (messages, pieces []partItem, err error) {
 	d := b.device
 	saved := b.savedVersions()
-	isSaved := func(i item) bool {
+	isSaved := func(i partItem) bool {
 		version, ok := saved[i.key()]
 		saved[i.key()] = max(version, i.Version)
 		return ok && version >= i.Version
@@ -217,7 +217,7 @@ func (b *backupRun) unsavedItems() (messages, pieces []item, err error) {
 	return slices.DeleteFunc(messages, isSaved), slices.DeleteFunc(pieces, isSaved), nil
 }
 
-func (d *Device) appendPieces(pieces []item, chat uint64, r *row) ([]item, error) {
+func (d *Device) appendPieces(pieces []partItem, chat uint64, r *row) ([]partItem, error) {
 	for _, ref := range r.Files {
 		file := d.file(ref)
 		if file == nil || !file.IsKept {
@@ -228,7 +228,7 @@ func (d *Device) appendPieces(pieces []item, chat uint64, r *row) ([]item, error
 			return nil, err
 		}
 		for offset := int64(0); offset < total; offset += chunkBytes {
-			pieces = append(pieces, item{Chat: chat, ID: r.ID, Bytes: int(min(chunkBytes, total-offset)), Piece: &piece{ref, offset, total}})
+			pieces = append(pieces, partItem{Chat: chat, ID: r.ID, Bytes: int(min(chunkBytes, total-offset)), Piece: &filePiece{ref, offset, total}})
 		}
 	}
 	return pieces, nil
@@ -271,7 +271,7 @@ func problemOf(err *Error) string {
 	return ""
 }
 
-func sizeOf(items []item) (size int) {
+func sizeOf(items []partItem) (size int) {
 	for _, i := range items {
 		size += i.Bytes
 	}
@@ -279,7 +279,7 @@ func sizeOf(items []item) (size int) {
 }
 
 // pack divides items into batches of at most a size. A larger item gets its own.
-func pack(items []item, limit int) (batches [][]item) {
+func pack(items []partItem, limit int) (batches [][]partItem) {
 	size := 0
 	for _, i := range items {
 		if len(batches) == 0 || size+i.Bytes > limit {
@@ -293,7 +293,7 @@ func pack(items []item, limit int) (batches [][]item) {
 }
 
 // add uploads a part with items of this device. It omits those that were deleted meanwhile.
-func (b *backupRun) add(items []item) error {
+func (b *backupRun) add(items []partItem) error {
 	content := &part{chats: b.device.backedUpChats()}
 	for _, i := range items {
 		e, err := b.device.readItem(i)
@@ -319,7 +319,7 @@ func (b *backupRun) add(items []item) error {
 }
 
 // readItem returns nil if the device no longer has an item.
-func (d *Device) readItem(i item) (*partEntry, error) {
+func (d *Device) readItem(i partItem) (*partEntry, error) {
 	if i.Piece != nil {
 		file := d.file(i.Piece.Ref)
 		if file == nil {
@@ -329,7 +329,7 @@ func (d *Device) readItem(i item) (*partEntry, error) {
 		if len(data) != i.Bytes {
 			return nil, err
 		}
-		return &partEntry{item: i, data: data}, nil
+		return &partEntry{partItem: i, data: data}, nil
 	}
 	holder, e := d.holderOf(i)
 	if holder == nil || e.Deleted {
@@ -340,13 +340,13 @@ func (d *Device) readItem(i item) (*partEntry, error) {
 		return nil, nil
 	}
 	portable := r.portable()
-	return &partEntry{item: portable.item(i.Chat, i.ID), row: portable}, nil
+	return &partEntry{partItem: portable.item(i.Chat, i.ID), row: portable}, nil
 }
 
 // removeUnused removes the damaged parts whose items have all been saved again or deleted.
 func (b *backupRun) removeUnused() error {
 	saved := b.savedVersions()
-	isNeeded := func(i item) bool {
+	isNeeded := func(i partItem) bool {
 		_, ok := saved[i.key()]
 		return !ok && !b.device.isDeleted(i)
 	}

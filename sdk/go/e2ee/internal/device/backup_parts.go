@@ -20,22 +20,23 @@ const (
 	filesFormat   = "kith-files-1"
 )
 
-// An item is a message, or a piece of one of its files.
-type item struct {
-	Chat    uint64 `json:"chat"`
-	ID      string `json:"id"`      // of the message's payload
-	Version int64  `json:"version"` // the time of the message's last edit or reaction, or 0
-	Bytes   int    `json:"bytes"`
-	Piece   *piece `json:"piece,omitzero"`
+// A partItem is a message, or a piece of one of its files.
+type partItem struct {
+	Chat    uint64     `json:"chat"`
+	ID      string     `json:"id"`      // of the message's payload
+	Version int64      `json:"version"` // the time of the message's last edit or reaction, or 0
+	Bytes   int        `json:"bytes"`
+	Piece   *filePiece `json:"piece,omitzero"`
 }
 
-type piece struct {
+// A filePiece is a byte range of a file's ciphertext.
+type filePiece struct {
 	Ref    string `json:"ref"`
 	Offset int64  `json:"offset"`
 	Total  int64  `json:"total"`
 }
 
-func (i item) key() string {
+func (i partItem) key() string {
 	if i.Piece != nil {
 		return fmt.Sprint(i.Piece.Ref, "/", i.Piece.Offset)
 	}
@@ -68,17 +69,17 @@ func (r *row) portable() *portableRow {
 	return p
 }
 
-func (p *portableRow) item(chat uint64, id string) item {
+func (p *portableRow) item(chat uint64, id string) partItem {
 	version := cmp.Or(p.Edit, &edit{}).At
 	for _, reacted := range p.Reactions {
 		version = max(version, reacted.At)
 	}
-	return item{Chat: chat, ID: id, Version: version, Bytes: len(encodeJSON(p))}
+	return partItem{Chat: chat, ID: id, Version: version, Bytes: len(encodeJSON(p))}
 }
 
 // A partEntry is an item with a message's row or a piece's bytes.
 type partEntry struct {
-	item
+	partItem
 	row  *portableRow
 	data []byte
 }
@@ -95,7 +96,7 @@ type backedUpChat struct {
 type partHeader struct {
 	Format string         `json:"format"`
 	Chats  []backedUpChat `json:"chats,omitzero"`
-	Items  []item         `json:"items,omitzero"`
+	Items  []partItem     `json:"items,omitzero"`
 }
 
 // A part has either messages or pieces.
@@ -104,9 +105,9 @@ type part struct {
 	entries []partEntry
 }
 
-func (p *part) items() (items []item) {
+func (p *part) items() (items []partItem) {
 	for _, e := range p.entries {
-		items = append(items, e.item)
+		items = append(items, e.partItem)
 	}
 	return items
 }
@@ -144,7 +145,7 @@ func parsePart(plain []byte) (*part, error) {
 		if i.Piece == nil || i.Bytes < 0 || i.Bytes > len(rest) {
 			return nil, errDecryption
 		}
-		p.entries = append(p.entries, partEntry{item: i, data: rest[:i.Bytes]})
+		p.entries = append(p.entries, partEntry{partItem: i, data: rest[:i.Bytes]})
 		rest = rest[i.Bytes:]
 	}
 	for _, chat := range header.Chats {
@@ -153,7 +154,7 @@ func parsePart(plain []byte) (*part, error) {
 		}
 		for _, r := range chat.Rows {
 			if message := parsePayload([]byte(cmp.Or(r, &portableRow{}).Payload)); message != nil && message.Type == "message" {
-				p.entries = append(p.entries, partEntry{item: r.item(chat.ID, message.ID), row: r})
+				p.entries = append(p.entries, partEntry{partItem: r.item(chat.ID, message.ID), row: r})
 			}
 		}
 		chat.Rows = nil

@@ -67,9 +67,9 @@ type Device struct {
 	events      []LocalEvent       // since Changes
 	verdicts    map[uint64]verdict // of the conversations that are not pinned
 	inbound     map[string]*inboundSession
-	retries     map[string]*retry // by user ID
-	deadlines   []*deadline       // sorted; nil until they are loaded
-	damage      error             // see Damage
+	retries     map[string]*retryState // by user ID
+	deadlines   []*deadline            // sorted; nil until they are loaded
+	damage      error                  // see Damage
 
 	// The work that the next Sync does.
 	needsAccount, needsMailbox, needsDialogs bool
@@ -114,7 +114,7 @@ func Open(cfg Config) (*Device, error) {
 		changed:  map[uint64]bool{},
 		verdicts: map[uint64]verdict{},
 		inbound:  map[string]*inboundSession{},
-		retries:  map[string]*retry{},
+		retries:  map[string]*retryState{},
 	}
 	s.get(stateKey, &d.state)
 	if d.state.User != cfg.User {
@@ -299,8 +299,11 @@ func decodeProto[T any, M interface {
 	*T
 	proto.Message
 }](data []byte) M {
+	if len(data) == 0 {
+		return nil
+	}
 	m := M(new(T))
-	if len(data) == 0 || proto.Unmarshal(data, m) != nil {
+	if proto.Unmarshal(data, m) != nil {
 		return nil
 	}
 	return m

@@ -76,17 +76,17 @@ func (d *Device) suspect(user, curve string) {
 	}
 }
 
-// An outgoing is an Olm event for one device.
-type outgoing struct {
+// An outgoingEvent is an Olm event for one device.
+type outgoingEvent struct {
 	to        peerDevice
 	eventType string
 	content   any
 	notifyTag []byte // if set, the event causes a push notification unless the recipient has muted this tag
 }
 
-func toEach(devices []peerDevice, eventType string, content any) (events []outgoing) {
+func toEach(devices []peerDevice, eventType string, content any) (events []outgoingEvent) {
 	for _, device := range devices {
-		events = append(events, outgoing{to: device, eventType: eventType, content: content})
+		events = append(events, outgoingEvent{to: device, eventType: eventType, content: content})
 	}
 	return events
 }
@@ -98,9 +98,9 @@ type delivery struct {
 }
 
 // sendEvents encrypts and sends events, in order. conversation is 0 unless they carry keys or repairs.
-func (d *Device) sendEvents(conversation uint64, events []outgoing) (result delivery, err error) {
+func (d *Device) sendEvents(conversation uint64, events []outgoingEvent) (result delivery, err error) {
 	total := len(events)
-	events = slices.DeleteFunc(events, func(e outgoing) bool {
+	events = slices.DeleteFunc(events, func(e outgoingEvent) bool {
 		keys := d.keysOf(e.to.User)
 		return keys.Changed || e.to.Master != keys.Pinned.Master
 	})
@@ -151,7 +151,7 @@ func firstBatch(envelopes []*api.OutgoingEnvelope) []*api.OutgoingEnvelope {
 }
 
 // startSessions claims a prekey for each recipient that needs a new session.
-func (d *Device) startSessions(events []outgoing) error {
+func (d *Device) startSessions(events []outgoingEvent) error {
 	devices := map[[2]string]peerDevice{} // by user and address
 	var wanted []*api.DeviceAddress
 	for _, e := range events {
@@ -189,7 +189,7 @@ func (d *Device) startSession(device peerDevice, signed []byte) {
 	}
 }
 
-func (d *Device) encryptEvent(session *ratchet.Session, e outgoing) ([]byte, error) {
+func (d *Device) encryptEvent(session *ratchet.Session, e outgoingEvent) ([]byte, error) {
 	message, err := session.Encrypt(encodeJSON(olmEvent{
 		Type:             e.eventType,
 		Content:          encodeJSON(e.content),

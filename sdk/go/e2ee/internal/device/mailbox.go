@@ -172,8 +172,8 @@ func handle[T any](sender peerDevice, event *olmEvent, handler func(peerDevice, 
 	}
 }
 
-// A retry is the state of the kith.retry requests to one user.
-type retry struct {
+// A retryState is the state of the kith.retry requests to one user.
+type retryState struct {
 	sentAt int64
 	due    int64
 }
@@ -190,7 +190,7 @@ func (d *Device) reportFailure(e *envelope, keysOnly bool) {
 // requestRetry schedules a kith.retry for at least interval after the previous one.
 func (d *Device) requestRetry(user string, interval int64) {
 	if d.retries[user] == nil {
-		d.retries[user] = &retry{due: never}
+		d.retries[user] = &retryState{due: never}
 	}
 	r := d.retries[user]
 	r.due = min(r.due, r.sentAt+interval)
@@ -204,7 +204,7 @@ func (d *Device) sendRetries() error {
 		if _, err := d.sendEvents(0, toEach(d.keysOf(user).Devices, "kith.retry", struct{}{})); ignoreRefusal(err) != nil {
 			return err
 		}
-		*r = retry{sentAt: d.now(), due: never}
+		*r = retryState{sentAt: d.now(), due: never}
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func storeWith(t testing.TB, chats, messagesPerChat uint64) Config {
 	cfg := Config{Host: host, User: "ann"}
 	d, err := Open(cfg)
 	for id := uint64(1); err == nil && id <= chats; id++ {
-		c := d.addChat(&Chat{ID: id, Members: []string{"ann", "bob"}})
+		c := d.addChat(&Chat{ID: id, Members: []string{"ann", "bob"}, Name: "Saturday hike", Cursor: messagesPerChat, Seen: messagesPerChat, Acked: messagesPerChat})
 		for seq := uint64(1); seq <= messagesPerChat; seq++ {
 			data := fmt.Sprintf(`{"type":"message","id":"%d","content":{"text":{"text":"See you at the station at half past six"}}}`, seq)
 			c.addPayload(&row{Seq: seq, By: "bob", Payload: data}, parsePayload([]byte(data)))
@@ -65,15 +65,5 @@ func TestOpen_ReadsNoMessages(t *testing.T) {
 	}
 }
 
-func BenchmarkOpen(b *testing.B) {
-	for _, chats := range []uint64{200, 2000} {
-		b.Run(fmt.Sprintf("100000 messages in %d chats", chats), func(b *testing.B) {
-			cfg := storeWith(b, chats, 100_000/chats)
-			for b.Loop() {
-				if _, err := Open(cfg); err != nil {
-					b.Fatal(err)
-				}
-			}
-		})
-	}
-}
+// StoreWith lets BenchmarkOpen, which imports the engine, fill a store.
+var StoreWith = storeWith

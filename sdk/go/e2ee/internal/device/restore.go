@@ -62,7 +62,7 @@ func (a *archive) restore(isWanted func(*archivedPart) bool) (result BackupResul
 }
 
 // holderOf returns the chat that has had an item's message, or nil.
-func (d *Device) holderOf(i item) (*Chat, entry) {
+func (d *Device) holderOf(i partItem) (*Chat, entry) {
 	if c := d.chats[i.Chat]; c != nil {
 		for _, holder := range c.withLost() {
 			if e := holder.entry(i.ID); e.Seq != 0 {
@@ -74,12 +74,12 @@ func (d *Device) holderOf(i item) (*Chat, entry) {
 }
 
 // isDeleted reports whether an item was deleted, and is not merely missing on this device.
-func (d *Device) isDeleted(i item) bool {
+func (d *Device) isDeleted(i partItem) bool {
 	_, e := d.holderOf(i)
 	return e.Deleted && (i.Piece == nil || d.file(i.Piece.Ref) == nil)
 }
 
-func (d *Device) lacks(i item) bool {
+func (d *Device) lacks(i partItem) bool {
 	if i.Piece != nil {
 		return !d.IsKept(i.Piece.Ref) && !d.isDeleted(i)
 	}
@@ -98,7 +98,7 @@ func (d *Device) importMessages(content *part) (added int) {
 		if e.row == nil {
 			continue
 		}
-		if holder, known := d.holderOf(e.item); holder != nil {
+		if holder, known := d.holderOf(e.partItem); holder != nil {
 			d.chat(holder.ID).mergeChanges(known, e.row)
 		} else {
 			d.chat(e.Chat).importRow(e.row)
@@ -205,7 +205,7 @@ func (im *pieceImport) add(content *part) error {
 		}
 		file.Name = newFileName() // A download may be writing to the other name.
 		if _, err := writeFile(d.host, file.Name, bytes.NewReader(whole)); err != nil {
-			d.discard(trashed{Name: file.Name})
+			d.discard(trashedFile{Name: file.Name})
 			return err
 		}
 		d.markKept(file)

@@ -40,7 +40,7 @@ type secretState struct {
 	// The last incoming n that was applied, and that was sent while the peer was blocked.
 	Received       uint64
 	BlockedThrough uint64
-	Replies        []reply // the unnumbered payloads to send
+	Replies        []pendingReply // the unnumbered payloads to send
 
 	// Seqs, and the count that the chat list shows.
 	Read          uint64
@@ -74,6 +74,18 @@ func (c *Chat) isPendingInvitation() bool {
 	return c.Secret != nil && !c.Secret.Inviter && !c.Secret.Started
 }
 
+// CheckDeliverable fails with the code "blocked" if a new request would only wait in a secret chat's queue. It is read-only.
+func (d *Device) CheckDeliverable(id uint64, requestID string) error {
+	c := d.chats[id]
+	if c == nil || c.Secret == nil || c.Secret.Ended || c.entry(payloadID(requestID)).By == d.user {
+		return nil
+	}
+	if reason, _ := c.Blocked(); reason != "" {
+		return newError("blocked", reason, "the secret chat cannot send yet")
+	}
+	return nil
+}
+
 func (c *Chat) sendSecret(p *payload, lastSeen uint64) (*api.SendResponse, error) {
 	if p.Type == "message" {
 		p.At = c.device.now()
@@ -103,7 +115,7 @@ func (c *Chat) queue(p *payload) error {
 	s.Queued++
 	s.Wrote = s.Wrote || p.Type == "message"
 	c.applySecret(c.device.user, p, data, s.Queued)
-	c.device.store.put(keyOf("queue", c.ID, s.Queued), queued{s.Queued, data, p.Type == "message", c.Head})
+	c.device.store.put(keyOf("queue", c.ID, s.Queued), queuedPayload{s.Queued, data, p.Type == "message", c.Head})
 	return nil
 }
 

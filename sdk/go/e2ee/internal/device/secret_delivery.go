@@ -24,22 +24,22 @@ type secretEvent struct {
 	Payload jsontext.Value `json:"payload"`
 }
 
-// A queued is the row of a numbered payload that is not acknowledged.
-type queued struct {
+// A queuedPayload is the row of a numbered payload that is not acknowledged.
+type queuedPayload struct {
 	N       uint64
 	Payload jsontext.Value
 	Notify  bool   // whether sending it causes a push notification
 	Seq     uint64 // the chat's head after the payload
 }
 
-// A reply is a queued `accept`, `ack` or `close`. Its fields are filled in when it is sent.
-type reply struct {
+// A pendingReply is a queued `accept`, `ack` or `close`. Its fields are filled in when it is sent.
+type pendingReply struct {
 	To   peerDevice
 	Type string
 }
 
 func (s *secretState) reply(to peerDevice, payloadType string) {
-	s.Replies = with(s.Replies, reply{to, payloadType})
+	s.Replies = with(s.Replies, pendingReply{to, payloadType})
 }
 
 func (s *secretState) isBoundTo(device peerDevice) bool { return s.Bound != nil && *s.Bound == device }
@@ -50,7 +50,7 @@ func (c *Chat) dropUnsent(r *row) {
 		return
 	}
 	empty := encodeJSON(payload{Type: "delete", ID: cmp.Or(r.ID, "deleted"), Targets: []string{}})
-	c.device.store.put(keyOf("queue", c.ID, r.N), queued{N: r.N, Payload: empty, Seq: r.Seq})
+	c.device.store.put(keyOf("queue", c.ID, r.N), queuedPayload{N: r.N, Payload: empty, Seq: r.Seq})
 }
 
 func (d *Device) secretChat(id string) *Chat {
@@ -157,7 +157,7 @@ func (c *Chat) receiveAck(through uint64) {
 	if through <= s.Acked {
 		return
 	}
-	var last queued
+	var last queuedPayload
 	d.store.get(keyOf("queue", c.ID, through), &last)
 	s.PeerDelivered = max(s.PeerDelivered, last.Seq)
 	for ; s.Acked < through; s.Acked++ {
@@ -284,14 +284,14 @@ func (c *Chat) flush() error {
 	if isDue {
 		first = min(first, s.Queued)
 	}
-	var events []outgoing
+	var events []outgoingEvent
 	for n := first; n <= s.Queued; n++ {
-		var q queued
+		var q queuedPayload
 		if !d.store.get(keyOf("queue", c.ID, n), &q) {
 			d.store.fail(ErrStoreCorrupt)
 			return ErrStoreCorrupt
 		}
-		event := outgoing{to: *s.Bound, eventType: "kith.secret", content: secretEvent{s.ID, n, q.Payload}}
+		event := outgoingEvent{to: *s.Bound, eventType: "kith.secret", content: secretEvent{s.ID, n, q.Payload}}
 		if q.Notify && n > s.Sent {
 			event.notifyTag = s.tagFor(s.Bound.Address)
 		}

@@ -191,7 +191,7 @@ func (d *Device) sweep() {
 		}
 		d.store.delete(key)
 		if file := d.file(u.Ref); !u.IsDone {
-			d.discard(trashed{Name: u.Name})
+			d.discard(trashedFile{Name: u.Name})
 		} else if file != nil && file.Owners == 0 {
 			d.releaseFile(u.Ref, false)
 		}
