@@ -376,7 +376,7 @@ func (a *connectAttempt) answerConnect(w entity.InitialPositions, now time.Time)
 	a.behind = true
 	a.expiresAt = a.token.Add(entity.TokenLeeway.Of(a.policy)).UnixMilli()
 	// Jitter the first ping, so that sessions that connect together are not pinged together.
-	a.pingAt = now.Add(PingEvery.Of(a.policy)/2 + rand.N(PingEvery.Of(a.policy)/2)).UnixMilli()
+	a.pingAt = now.Add(PingEvery.Of(a.policy)/2 + rand.N(PingEvery.Of(a.policy)/2) - pingLead).UnixMilli()
 	a.schedule()
 	return true
 }

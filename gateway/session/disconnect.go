@@ -22,6 +22,7 @@ var (
 	ServerError = &Disconnect{"server_error", 3004, "something went wrong on the server; reconnect", false}
 	Expired     = &Disconnect{"expired", 3005, "the token has expired; reconnect with a new one", false}
 	Slow        = &Disconnect{"slow", 3008, "the client is reading too slowly; reconnect", false}
+	Rebalanced  = &Disconnect{"rebalanced", 3011, "another server has more room; reconnect", false}
 	NoPong      = &Disconnect{"no_pong", 3012, "the client did not respond to a ping in time", false}
 
 	InvalidToken    = &Disconnect{"invalid_token", 3500, "the token is not valid", true}
@@ -65,7 +66,7 @@ var gone = &Disconnect{Name: "gone"}
 
 // disconnects lists every Disconnect that the server sends.
 var disconnects = []*Disconnect{
-	Shutdown, ServerError, Expired, Slow, NoPong,
+	Shutdown, ServerError, Expired, Slow, Rebalanced, NoPong,
 	InvalidToken, BadRequest, Stale, TooManySessions, Unsupported, TooManyRequests,
 	TooLarge, SignedOut, Restricted, Overloaded, TooManyPings, NoLeader, Unencrypted, BadFrame, BadKind, NotUTF8,
 }

@@ -264,7 +264,7 @@ func (s *Session) Tick(now time.Time) {
 		s.end(Expired, "")
 	case passed(s.pongBy):
 		s.end(NoPong, "")
-	case passed(s.pingAt):
+	case s.pongBy == 0 && passed(s.pingAt):
 		s.ping(now)
 	}
 	if passed(s.out.flushBy) {
@@ -279,13 +279,16 @@ func (s *Session) Tick(now time.Time) {
 	s.schedule()
 }
 
+// pingLead is how early a ping may be sent. Tick runs once a second, and clients give up if a ping is late.
+const pingLead = 750 * time.Millisecond
+
 // ping queues a ping and sets the pong deadline. The caller holds mu.
 func (s *Session) ping(now time.Time) {
 	b := s.out.open()
 	b.b = appendFramed(b.b, s.protocol, s.protocol.AppendPing)
 	s.out.frames++
 	s.pongBy = now.Add(PongTimeout.Of(s.policy)).UnixMilli()
-	s.pingAt = now.Add(PingEvery.Of(s.policy)).UnixMilli()
+	s.pingAt = now.Add(PingEvery.Of(s.policy) - pingLead).UnixMilli()
 }
 
 // schedule sets s.due to the earliest deadline. The caller holds mu.

@@ -39,6 +39,9 @@ type Config struct {
 	// MaxConnections limits the total connections across all listeners. Excess connections are closed
 	// immediately. Default: the open file limit minus FileReserve.
 	MaxConnections int
+	// TargetConnections returns the number of sessions above which the server gradually asks clients to reconnect, so
+	// that they reach other servers. Zero means no limit, which is the default.
+	TargetConnections func() int
 	// FileReserve is the number of file descriptors reserved for the store and the other listeners.
 	// Running out of descriptors would drop every connection. Default: 2,000.
 	FileReserve int
@@ -114,6 +117,9 @@ func (c Config) withDefaults() (Config, error) {
 	c.Loops = cmp.Or(c.Loops, runtime.GOMAXPROCS(0))
 	c.HandshakeTimeout = cmp.Or(c.HandshakeTimeout, defaultHandshakeTimeout)
 	c.SendBufferBytes = cmp.Or(c.SendBufferBytes, defaultSendBufferBytes)
+	if c.TargetConnections == nil {
+		c.TargetConnections = func() int { return 0 }
+	}
 	if c.Now == nil {
 		c.Now = time.Now
 	}

@@ -81,7 +81,8 @@ func TestDeflate_RefusesBomb(t *testing.T) {
 }
 
 func TestDeflate_LimitSurvivesReconnect(t *testing.T) {
-	fx := newFixture(t)
+	now := time.Now()
+	fx := newFixture(t, func(c *Config) { c.Now = func() time.Time { return now } }) // The limit does not refill.
 	sendBomb := func(user string) error {
 		send := fx.dialWithDeflate()
 		_, err := send(fmt.Sprintf(`"connect":{"token":%q}`, user))

@@ -25,6 +25,7 @@ type loop struct {
 	hasDirty atomic.Bool
 	woken    atomic.Bool // Run is scheduled, running, or paused for reads
 	ticked   atomic.Bool // there was a tick since the last Run
+	checking atomic.Bool // unchecked is not zero
 	retries  atomic.Bool // stalled connections are due for a retry
 
 	mu    sync.Mutex // guards dirty
@@ -32,7 +33,7 @@ type loop struct {
 
 	// Only the event loop uses the fields below.
 	conns           []*conn // unordered; indexed by conn.index
-	next            int     // index in conns at which checkDeadlines resumes
+	unchecked       int     // the number of conns, from the first, that checkDeadlines has yet to visit
 	stalled         []*conn // connections whose sockets are full
 	spare           []*conn // the previous dirty list, emptied for reuse
 	plaintext       []byte  // a buffer for decrypted data
@@ -85,14 +86,24 @@ func (l *loop) Run(context.Context) error {
 		l.retry()
 	}
 	if l.ticked.Swap(false) {
-		now := l.server.cfg.Now()
-		l.checkDeadlines(now)
-		if l.server.draining.Load() {
-			l.drain(now)
-		}
+		l.tick()
 	}
 	l.flushDirty()
+	if l.unchecked > 0 {
+		l.checkDeadlines()
+	}
 	return nil
+}
+
+func (l *loop) tick() {
+	if l.unchecked == 0 {
+		l.unchecked = len(l.conns)
+	}
+	if l.server.draining.Load() {
+		l.drain(l.server.cfg.Now())
+	} else {
+		l.rebalance()
+	}
 }
 
 // gnet polls sockets only when its task queue is empty, so back-to-back Runs would starve reads. After a Run that takes
@@ -113,7 +124,7 @@ func (l *loop) finishRun(began time.Time) {
 
 func (l *loop) allowRun() {
 	l.woken.Store(false)
-	if l.hasOutput() || l.ticked.Load() || l.retries.Load() {
+	if l.hasOutput() || l.ticked.Load() || l.checking.Load() || l.retries.Load() {
 		l.wake()
 	}
 }
@@ -157,20 +168,46 @@ func (l *loop) retry() {
 	}
 }
 
-// checkDeadlines checks the next batch of connections. Batches are sized so that every connection is
-// checked once per second.
-func (l *loop) checkDeadlines(now time.Time) {
-	ticks := l.server.ticksPerSecond()
-	for range (len(l.conns) + ticks - 1) / ticks {
-		if l.next >= len(l.conns) {
-			l.next = 0
+const (
+	// checkSlice is how long one Run checks deadlines, and so how long pings can delay a message.
+	checkSlice = 2 * time.Millisecond
+	// checkBatch is the number of connections that are checked between two readings of the clock.
+	checkBatch = 64
+)
+
+// checkDeadlines checks connections for up to checkSlice, and leaves the rest to the next Run. It goes backward, so
+// that it skips none when one is removed.
+func (l *loop) checkDeadlines() {
+	defer func() { l.checking.Store(l.unchecked > 0) }()
+	began := time.Now()
+	now := l.server.cfg.Now()
+	for l.unchecked > 0 && time.Since(began) < checkSlice {
+		for range min(checkBatch, l.unchecked) {
+			l.unchecked--
+			if l.unchecked < len(l.conns) {
+				l.conns[l.unchecked].tick(now)
+			}
 		}
-		if len(l.conns) == 0 {
-			return
-		}
-		c := l.conns[l.next]
-		l.next++ // If c closes, the last connection moves to its index and is checked in the next round.
-		c.tick(now)
+		l.flushDirty()
+	}
+}
+
+// rebalanceTicks is the fewest ticks over which a full server could move all of its clients.
+const rebalanceTicks = 100
+
+// rebalance asks some random clients to reconnect if the server has more than Config.TargetConnections.
+func (l *loop) rebalance() {
+	s := l.server
+	target := s.cfg.TargetConnections()
+	excess := s.cfg.Hub.Sessions() - target
+	if target == 0 || excess <= 0 {
+		return
+	}
+	limit := min(excess, s.cfg.MaxConnections/rebalanceTicks)
+	staying := l.activeConns()
+	n := min(len(staying), max(1, limit/s.cfg.Loops))
+	for _, i := range rand.Perm(len(staying))[:n] {
+		staying[i].disconnect(session.Rebalanced)
 	}
 }
 

@@ -33,3 +33,28 @@ func TestLoop_ReadsWhileAlwaysBusy(t *testing.T) {
 		t.Errorf("got frame %v %q, want a pong", op, b)
 	}
 }
+
+func TestLoop_RebalancesDownToTarget(t *testing.T) {
+	var target, ticks atomic.Int64
+	fx := newFixture(t, func(c *Config) {
+		c.Loops = 1
+		c.TargetConnections = func() int {
+			ticks.Add(1)
+			return int(target.Load())
+		}
+	})
+	for _, user := range []string{"ann", "bob", "cat", "dan", "eve"} {
+		fx.welcome(user, "")
+	}
+	for _, step := range []struct{ target, want int }{{0, 5}, {6, 5}, {2, 2}} {
+		target.Store(int64(step.target))
+		before := ticks.Load()
+		waitFor(t, "ten ticks", func() bool {
+			fx.server.tickLoops()
+			return ticks.Load() > before+10
+		})
+		if got := fx.hub.Sessions(); got != step.want {
+			t.Errorf("with a target of %d, %d sessions remain, want %d", step.target, got, step.want)
+		}
+	}
+}

@@ -36,6 +36,7 @@ type Server struct {
 	unauthenticatedBytes atomic.Int64 // bytes buffered for unauthenticated connections
 
 	originWarnings rate.Sometimes
+	loopTicks      rate.Sometimes
 
 	started  chan struct{} // closed once the server listens
 	starting sync.Once
@@ -65,6 +66,7 @@ func New(cfg Config) (*Server, error) {
 		cfg: cfg, metrics: newMetrics(cfg.Metrics), addresses: ratelimit.NewAddresses(cfg.MaxPerAddress),
 		started: make(chan struct{}), protocols: map[netip.AddrPort]Protocols{},
 		originWarnings: rate.Sometimes{Interval: originWarningInterval},
+		loopTicks:      rate.Sometimes{Interval: loopTick},
 		// Leave half of the cores for connected clients.
 		handshakeSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
@@ -216,18 +218,14 @@ func (s *Server) Drain(ctx context.Context) error {
 	return nil
 }
 
-// The tick rate scales with the number of connections, from minTicks to maxTicks per second. Ticks wake
-// threads, so a fixed high rate would waste CPU time on an idle server.
 const (
-	// connsPerTick is the target number of connections checked per tick. It keeps ticks short and spreads
-	// out pings.
-	connsPerTick = 250
-	// minTicks ensures that the hub's periodic work is at most 250 ms late.
-	minTicks = 4
-	maxTicks = 40
-
+	// hubTick is how late the hub's periodic work can be.
+	hubTick = 250 * time.Millisecond
+	// loopTick is how often the loops send pings and check deadlines. Waking a loop costs as much as 50 pings, because the Go
+	// runtime polls its thread for the next 10 ms.
+	loopTick = time.Second
 	// fastTick is how often full sockets are retried, and how often a drain disconnects some clients.
-	fastTick = time.Second / maxTicks
+	fastTick = 25 * time.Millisecond
 )
 
 // OnTick implements gnet.EventHandler. It runs outside the event loops, so it only wakes them and runs the
@@ -239,16 +237,12 @@ func (s *Server) OnTick() (time.Duration, gnet.Action) {
 		return fastTick, gnet.Shutdown
 	}
 	if !s.draining.Load() { // Drain ticks the loops itself.
-		s.tickLoops()
+		s.loopTicks.Do(s.tickLoops)
 	}
 	if s.tickHub() {
 		return fastTick, gnet.None
 	}
-	return time.Second / time.Duration(s.ticksPerSecond()), gnet.None
-}
-
-func (s *Server) ticksPerSecond() int {
-	return min(max(s.Connections()/connsPerTick, minTicks), maxTicks)
+	return hubTick, gnet.None
 }
 
 func (s *Server) tickLoops() {

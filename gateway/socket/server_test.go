@@ -1,23 +1,24 @@
 package socket
 
 import (
+	"sync/atomic"
 	"testing"
 	"time"
 )
 
-func TestServer_TicksRarelyWithFewConnections(t *testing.T) {
+func TestServer_TicksLoopsOncePerSecond(t *testing.T) {
 	t.Parallel()
-	s := newFixture(t).server
-	for connections, want := range map[int64]time.Duration{
-		0:       250 * time.Millisecond,
-		400:     250 * time.Millisecond,
-		5000:    50 * time.Millisecond,
-		100_000: fastTick,
-	} {
-		s.open.Add(connections)
-		if got, _ := s.OnTick(); got != want {
-			t.Errorf("with %d connections the next tick is after %v, want %v", connections, got, want)
+	var ticks atomic.Int64
+	began := time.Now()
+	fx := newFixture(t, func(c *Config) {
+		c.TargetConnections = func() int { // Each tick of a loop calls it.
+			ticks.Add(1)
+			return 0
 		}
-		s.open.Add(-connections)
+	})
+	fx.welcome("ann", "")
+	waitFor(t, "two ticks", func() bool { return ticks.Load() >= 2 })
+	if took := time.Since(began); took < loopTick {
+		t.Errorf("the loop had two ticks within %v", took)
 	}
 }

@@ -294,7 +294,10 @@ func TestStream_Timeouts(t *testing.T) {
 
 func TestStream_SlowReader(t *testing.T) {
 	t.Parallel()
-	fx := newFixture(t, rawTCP, func(c *Config) { c.SendBufferBytes = 8 << 10 })
+	fx := newFixture(t, rawTCP, func(c *Config) {
+		c.SendBufferBytes = 8 << 10
+		c.Loops = 1 // A session whose own loop lags is not dropped, but catches up from the log.
+	})
 	session.OutQueueBytes.Set(&fx.policy, 64<<10)
 	ref := entity.Conversation(1, 5)
 	fx.log(ref, "slow", "fast")

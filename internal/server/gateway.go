@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"os/signal"
 	"path/filepath"
@@ -127,7 +128,7 @@ func (g *Gateway) openListeners() (err error) {
 	}
 	limits.HTTPS = g.Config.IsHTTPS()
 	reserve := gatewayDescriptors(g.Config)
-	if g.Socket, err = newSocketServer(g.Config, g.hub, g.certs, limits.Proxies, reserve, g.Log, g.Metrics); err != nil {
+	if g.Socket, err = newSocketServer(g.Config, g.hub, g.certs, limits.Proxies, reserve, g.targetConnections, g.Log, g.Metrics); err != nil {
 		return err
 	}
 	if g.forwarder, err = httpapi.NewForwarder(limits, g.Cluster.DialHTTP, g.Metrics); err != nil {
@@ -143,6 +144,10 @@ func (g *Gateway) openListeners() (err error) {
 		Metrics: g.Metrics, Version: Version, Log: g.Log, Names: g.Config.Operator.Names, MetricsTokenFile: g.Config.Operator.MetricsTokenFile,
 	})
 	return err
+}
+
+func (g *Gateway) targetConnections() int {
+	return int(math.Ceil(g.Cluster.TargetFill() * float64(g.Config.MaxConnections)))
 }
 
 // startPollInterval is how often Start checks whether the gateway has reached its cluster.

@@ -74,7 +74,7 @@ func (n *Node) openClients() error {
 	if err != nil {
 		return fmt.Errorf("trusted_proxies: %w", err)
 	}
-	if n.Socket, err = newSocketServer(n.Config, hub, n.certs, proxies, otherDescriptors(n.Config), n.Log, n.briefRegisterer()); err != nil {
+	if n.Socket, err = newSocketServer(n.Config, hub, n.certs, proxies, otherDescriptors(n.Config), nil, n.Log, n.briefRegisterer()); err != nil {
 		return err
 	}
 	limits := n.Config.HTTP
@@ -120,6 +120,7 @@ func newSocketServer(
 	tls *certs.Source,
 	proxies ratelimit.Proxies,
 	reserve int,
+	targetConnections func() int,
 	log *slog.Logger,
 	metrics prometheus.Registerer,
 ) (*socket.Server, error) {
@@ -127,7 +128,8 @@ func newSocketServer(
 		Hub: hub, Listen: cfg.Listen.Listeners(), Origins: cfg.AllowedOrigins(),
 		TLS: tls.Config(), Insecure: cfg.Listen.Insecure, Shared: cfg.Listen.Shared,
 		MaxConnections: cfg.MaxConnections, FileReserve: reserve,
-		MaxPerAddress: cfg.MaxConnectionsPerAddress, MaxUnauthenticated: cfg.MaxUnauthenticated, Proxies: proxies,
+		TargetConnections: targetConnections,
+		MaxPerAddress:     cfg.MaxConnectionsPerAddress, MaxUnauthenticated: cfg.MaxUnauthenticated, Proxies: proxies,
 		MaxHeaderBytes: cfg.HTTP.MaxHeaderBytes, Now: monotonicNow, Log: log, Metrics: metrics,
 	})
 	if err != nil {

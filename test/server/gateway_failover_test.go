@@ -130,3 +130,27 @@ func TestGateway_UsersGoOfflineWithIt(t *testing.T) {
 	g.close(t)
 	servertest.Eventually(t, "ann is offline", func() bool { return !online() && len(a.Host.Status().Gateways) == 0 })
 }
+
+func TestGateway_NewOneTakesLoadFromFullOne(t *testing.T) {
+	t.Parallel()
+	a := startNode(t, t.TempDir(), "a")
+	invitation := a.inviteGateways(t)
+	full := a.startGateway(t, "full", invitation, "max_connections=8", "max_unauthenticated=8")
+	ended := make(chan uint32, 7)
+	for i := range cap(ended) {
+		device := full.connect(t, fmt.Sprint("user", i), "phone")
+		go func() {
+			select {
+			case code := <-device.ended:
+				ended <- code
+			case <-t.Context().Done():
+			}
+		}()
+	}
+	a.startGateway(t, "new", invitation, "max_connections=8", "max_unauthenticated=8")
+	for range 3 {
+		if code := servertest.Receive(t, ended); code != uint32(session.Rebalanced.Code) {
+			t.Errorf("a connection ended with %d, want %d", code, session.Rebalanced.Code)
+		}
+	}
+}

@@ -1542,6 +1542,7 @@ type Heartbeat struct {
 	Seeds         []string               `protobuf:"bytes,23,rep,name=seeds,proto3" json:"seeds,omitempty"`
 	Tenants       *TenantState           `protobuf:"bytes,24,opt,name=tenants,proto3" json:"tenants,omitempty"`
 	Info          *NodeInfo              `protobuf:"bytes,25,opt,name=info,proto3" json:"info,omitempty"`
+	TargetFill    float64                `protobuf:"fixed64,26,opt,name=target_fill,json=targetFill,proto3" json:"target_fill,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1749,6 +1750,13 @@ func (x *Heartbeat) GetInfo() *NodeInfo {
 		return x.Info
 	}
 	return nil
+}
+
+func (x *Heartbeat) GetTargetFill() float64 {
+	if x != nil {
+		return x.TargetFill
+	}
+	return 0
 }
 
 // Member is a membership.Member.
@@ -3567,7 +3575,7 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\fsignals_lost\x18\v \x01(\v2\x13.kith.cluster.EmptyH\x00R\vsignalsLost\x12;\n" +
 	"\vread_result\x18\f \x01(\v2\x18.kith.cluster.ReadResultH\x00R\n" +
 	"readResultB\x06\n" +
-	"\x04kind\"\x95\x06\n" +
+	"\x04kind\"\xb6\x06\n" +
 	"\tHeartbeat\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -3594,7 +3602,9 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\x04feed\x18\x16 \x01(\tR\x04feed\x12\x14\n" +
 	"\x05seeds\x18\x17 \x03(\tR\x05seeds\x123\n" +
 	"\atenants\x18\x18 \x01(\v2\x19.kith.cluster.TenantStateR\atenants\x12*\n" +
-	"\x04info\x18\x19 \x01(\v2\x16.kith.cluster.NodeInfoR\x04info\"\\\n" +
+	"\x04info\x18\x19 \x01(\v2\x16.kith.cluster.NodeInfoR\x04info\x12\x1f\n" +
+	"\vtarget_fill\x18\x1a \x01(\x01R\n" +
+	"targetFill\"\\\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +

@@ -126,6 +126,7 @@ func (g *Server) gatewayHeartbeat() *clusterpb.Message {
 	heartbeat.Shards = r.Shards
 	heartbeat.Members = r.Members
 	heartbeat.GatewayKeys = r.GatewayKeys
+	heartbeat.TargetFill = targetFill(g.gatewayLoads())
 	return heartbeat.Message()
 }
 

@@ -45,6 +45,10 @@ type Heartbeat struct {
 	Feed    string              `json:"feed,omitempty"`    // only from a gateway: the node that it subscribes to
 	Seeds   []string            `json:"seeds,omitempty"`   // only from a gateway: the addresses that it tries at startup
 
+	// TargetFill is the share of its capacity above which a gateway moves clients to other gateways, or 0 if it should
+	// move none. Only a node sends it, and only to gateways.
+	TargetFill float64 `json:"-"`
+
 	// SetContract is the contract that the replica set of the stream's node has reached, or 0 if the sender does not know it.
 	SetContract uint32 `json:"-"`
 

@@ -52,6 +52,15 @@ func (g *GatewayRouter) KnownNodes() (all []membership.Member, sharded bool) {
 	return all, len(g.clients()) > 1
 }
 
+// TargetFill returns the gossip.Heartbeat.TargetFill of the first replica set's leader, or 0 without one.
+func (g *GatewayRouter) TargetFill() float64 {
+	c := g.clientOf(0)
+	if _, heartbeat := c.leaderLink(); heartbeat != nil && c.state.Load() == clientConnected {
+		return heartbeat.TargetFill
+	}
+	return 0
+}
+
 // SubscriptionCount returns the number of feed subscriptions so far.
 func (g *GatewayRouter) SubscriptionCount() uint64 { return g.subscriptions.Load() }
 

@@ -8,6 +8,7 @@ package tlsloop
 
 import (
 	"crypto/tls"
+	"errors"
 	"net"
 	"slices"
 
@@ -56,6 +57,9 @@ func (c *Conn) Append(b []byte) ([]byte, error) {
 	n, err := c.Read(b[len(b):cap(b)])
 	if n > 0 { // An error that comes with data is returned again by the next Read.
 		err = nil
+	}
+	if errors.Is(err, ErrWouldBlock) {
+		c.releaseBuffers()
 	}
 	return b[:len(b)+n], err
 }
