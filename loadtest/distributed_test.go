@@ -103,19 +103,20 @@ func TestHold_ProbesOldestToNewest(t *testing.T) {
 func TestHold_ExtrapolatesToMillion(t *testing.T) {
 	at := func(sockets int, cpu time.Duration) socketSnapshot {
 		h := socketSnapshot{sockets: sockets}
-		h.usage = Usage{RSS: 1e8 + 2000*uint64(sockets), CPU: cpu}
-		h.at = time.Time{}.Add(100 * cpu)
+		h.usage = Usage{RSS: 1e8 + 2000*uint64(sockets)}
+		h.held.usage.CPU = cpu
+		h.held.at = h.at.Add(time.Second)
 		return h
 	}
 	r := &Report{}
-	r.addSocketCosts(at(4000, 0), at(10_000, time.Second), at(10_000, 2*time.Second).snapshot, 2, 4000)
-	for name, want := range map[string]float64{"memory_per_connection": 2000, "million_memory": 6.1e9, "million_cpu": 1, "million_sockets_per_node": 500_000} {
+	r.addSocketCosts(at(5000, 250*time.Millisecond), at(10_000, 375*time.Millisecond), 2, 4000)
+	for name, want := range map[string]float64{"memory_per_connection": 2000, "million_memory": 6.1e9, "million_cpu": 25.125, "million_sockets_per_node": 500_000} {
 		if got := figure(r, name); got != want {
 			t.Errorf("%s = %v, want %v", name, got, want)
 		}
 	}
 	r = &Report{}
-	r.addSocketCosts(at(40, 0), at(100, time.Second), at(100, 2*time.Second).snapshot, 1, 4000)
+	r.addSocketCosts(at(40, 0), at(100, time.Second), 1, 4000)
 	if figure(r, "million_memory") != 0 {
 		t.Error("a million is computed from a hundred")
 	}

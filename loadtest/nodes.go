@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"time"
 
@@ -172,6 +173,8 @@ func (c *Child) AddGateways(ctx context.Context, gateways, connections int, shar
 		if shared && n > 1 {
 			g.settings = append(g.settings, SharedAddress(all[0].Address, c.raw)...)
 		}
+		// As on a machine of its own, a gateway sizes its event loops and threads by the cores that it gets.
+		g.env = []string{fmt.Sprint("GOMAXPROCS=", max(1, runtime.GOMAXPROCS(0)/gateways))}
 		g.TLS = c.TLS
 		g.Token = c.Token
 		g.TokensOf = c.TokensOf

@@ -24,8 +24,14 @@ const (
 	minSocketsToProject = 5000
 	// connectedAtOnce is the number of users that a worker connects per command.
 	connectedAtOnce = 1000
+	// rampingWorkers is the number of workers that connect users at the same time.
+	rampingWorkers = 4
+	// rampTimeout limits each part of the ramp-up.
+	rampTimeout = time.Hour
 	// probeInFlight limits a sampled user's unacknowledged messages. It is the default of the other workloads.
 	probeInFlight = 8
+	// minAvailableBytes is the free memory at which a ramp-up stops, before the kernel kills a process.
+	minAvailableBytes = 256 << 20
 	// metricSessions counts the sessions of a node.
 	metricSessions = "kith_gateway_sessions"
 )
@@ -34,6 +40,12 @@ const (
 type socketSnapshot struct {
 	snapshot
 	sockets int
+	held    snapshot // after they have been idle for Plan.Duration
+}
+
+// idleCores returns the server's CPU usage while the sockets were idle.
+func (s socketSnapshot) idleCores() float64 {
+	return (s.held.usage.CPU - s.usage.CPU).Seconds() / s.held.at.Sub(s.at).Seconds()
 }
 
 // Hold runs the Idle workload across several processes, against one server or several nodes that share its
@@ -125,32 +137,44 @@ func (l *leader) connect(ctx context.Context, what string, from, to int) (connec
 		connected += has(i, from)
 	}
 	shown := l.plan.Progress.Stage(what, total)
+	deadline := time.Now().Add(rampTimeout)
 	for ; from < to && connected < total; from += connectedAtOnce {
-		for turn := range n {
+		for first := 0; first < n; first += rampingWorkers {
 			orders := make([]command, n)
-			orders[turn].Connect = has(turn, min(to, from+connectedAtOnce)) - has(turn, from)
-			if _, err := l.ask(ctx, func(i int) command { return orders[i] }); err != nil {
-				return 0, err
+			added := 0
+			for i := first; i < min(n, first+rampingWorkers); i++ {
+				orders[i].Connect = has(i, min(to, from+connectedAtOnce)) - has(i, from)
+				added += orders[i].Connect
 			}
-			connected += orders[turn].Connect
+			_, err := l.ask(ctx, func(i int) command { return orders[i] })
+			if err = cmp.Or(err, l.checkRampLimits(deadline)); err != nil {
+				return 0, fmt.Errorf("at %d of %d connections: %w", connected, total, err)
+			}
+			connected += added
 			shown(connected)
 		}
 	}
 	return connected, nil
 }
 
+func (l *leader) checkRampLimits(deadline time.Time) error {
+	switch {
+	case l.server.PID != 0 && machine.AvailableBytes() < minAvailableBytes:
+		return exit.Errorf(exit.Machine, "this machine has run out of memory")
+	case time.Now().After(deadline):
+		return exit.Errorf(exit.Server, "ramp-up has taken more than %v", rampTimeout)
+	}
+	return nil
+}
+
 // hold ramps up all connections and measures their memory and idle CPU.
 func (l *leader) hold(ctx context.Context) (*Report, error) {
 	first := l.plan.Connections / l.Size() / firstPart
-	few, err := l.connectAndMeasure(ctx, 0, first)
+	few, err := l.connectAndMeasure(ctx, "holding", 0, first)
 	if err != nil {
 		return nil, err
 	}
-	all, err := l.connectAndMeasure(ctx, first, math.MaxInt)
-	if err != nil {
-		return nil, err
-	}
-	later, err := l.stay(ctx, result.Measuring, l.plan.Duration)
+	all, err := l.connectAndMeasure(ctx, result.Measuring, first, math.MaxInt)
 	if err != nil {
 		return nil, err
 	}
@@ -163,15 +187,19 @@ func (l *leader) hold(ctx context.Context) (*Report, error) {
 	if l.server.PID != 0 {
 		kernel = machine.SocketBytes()
 	}
-	r.addSocketCosts(few, all, later, len(l.server.nodes()), kernel)
+	r.addSocketCosts(few, all, len(l.server.nodes()), kernel)
 	return r, nil
 }
 
-// connectAndMeasure connects users, waits until the server is idle, and measures.
-func (l *leader) connectAndMeasure(ctx context.Context, from, to int) (h socketSnapshot, err error) {
-	if h.sockets, err = l.connect(ctx, "ramping up", from, to); err == nil {
-		h.snapshot, err = l.stay(ctx, "waiting", l.plan.Warmup)
+// connectAndMeasure connects users, waits until the server is idle, and measures it in a phase with the given name.
+func (l *leader) connectAndMeasure(ctx context.Context, phase string, from, to int) (h socketSnapshot, err error) {
+	if h.sockets, err = l.connect(ctx, "ramping up", from, to); err != nil {
+		return h, err
 	}
+	if h.snapshot, err = l.stay(ctx, "waiting", l.plan.Warmup); err != nil {
+		return h, err
+	}
+	h.held, err = l.stay(ctx, phase, l.plan.Duration)
 	return h, err
 }
 
@@ -231,20 +259,23 @@ func (s *Server) sessions(ctx context.Context) (counts []float64, err error) {
 	return counts, nil
 }
 
-// addSocketCosts adds the cost per socket and extrapolates it to a million sockets on the same number of
+// addSocketCosts adds the cost of one more socket, and extrapolates it to a million sockets on the same number of
 // nodes. kernel is the kernel memory per socket in bytes, or NaN if unknown.
-func (r *Report) addSocketCosts(few, all socketSnapshot, later snapshot, nodes int, kernel float64) {
+func (r *Report) addSocketCosts(few, all socketSnapshot, nodes int, kernel float64) {
 	if all.usage.RSS == 0 {
 		return
 	}
 	more, lacking := float64(all.sockets-few.sockets), float64(million-all.sockets)
 	each := (float64(all.usage.RSS) - float64(few.usage.RSS)) / more
-	login := Micros(all.usage.CPU-few.usage.CPU) / more
+	login := Micros(all.usage.CPU-few.held.usage.CPU) / more
 	r.BytesPerConnection = &each
 	r.CPUPerLogin = &login
-	cores := (later.usage.CPU - all.usage.CPU).Seconds() / later.at.Sub(all.at).Seconds()
+	cores := all.idleCores()
 	r.More.Row("per idle socket", result.Cost("kernel_memory_per_connection", "kernel memory", kernel, result.Bytes).AsHeadline("kernel memory per socket"))
 	r.More.Row("all idle sockets", result.Cost("silent_cpu", "server CPU", cores, result.Cores))
+	if all.sockets >= million {
+		return
+	}
 	if all.sockets < minSocketsToProject*nodes || each <= 0 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf(
 			"Memory per socket is too noisy to extrapolate to a million. Use at least %d sockets per node and a warm-up.",
@@ -259,6 +290,6 @@ func (r *Report) addSocketCosts(few, all socketSnapshot, later snapshot, nodes i
 	r.More.Row(row, result.Cost("million_server_memory", "server", server, result.Bytes),
 		result.Cost("million_kernel_memory", "kernel", million*kernel, result.Bytes),
 		result.Cost("million_memory", "total", server+million*kernel, result.Bytes).AsHeadline("projected memory for a million"),
-		result.Cost("million_cpu", "max CPU", cores*million/float64(all.sockets), result.Cores),
+		result.Cost("million_cpu", "CPU", cores+lacking*max(0, cores-few.idleCores())/more, result.Cores),
 		result.Fact("million_sockets_per_node", "sockets per process", math.Ceil(million/float64(nodes)), result.Things))
 }

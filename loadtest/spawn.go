@@ -35,6 +35,7 @@ type Child struct {
 	Server
 	options
 	gateway  bool
+	env      []string // default environment variables
 	process  *exec.Cmd
 	input    io.Closer
 	dir      string // contains its store; Stop deletes it
@@ -51,10 +52,11 @@ type options struct {
 	raw         bool
 }
 
-// start runs program and decodes its JSON readiness message into ready.
-func start(ctx context.Context, ready any, program string, args ...string) (c *Child, err error) {
+// start runs program and decodes its JSON readiness message into ready. The process's own environment overrides env.
+func start(ctx context.Context, ready any, env []string, program string, args ...string) (c *Child, err error) {
 	// This does not use CommandContext, because the child has to be stopped gracefully.
 	cmd := exec.Command(program, args...)
+	cmd.Env = append(env, os.Environ()...)
 	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Shield the child from Ctrl-C; Stop shuts it down.
 	input, err := cmd.StdinPipe()
@@ -136,7 +138,7 @@ func (c *Child) serve(ctx context.Context) error {
 		}
 		args = append(args, files...)
 	}
-	started, err := start(ctx, &ready, c.program, args...)
+	started, err := start(ctx, &ready, c.env, c.program, args...)
 	if err != nil {
 		return err
 	}
@@ -222,7 +224,7 @@ func tokensOf(tenant, data string, settings []string) (func(user string) (string
 // SpawnEcho starts an echo server with `program load echo-server`. For syncDir, see echo.Serve.
 func SpawnEcho(ctx context.Context, program, syncDir string) (*Child, error) {
 	var ready struct{ Address string }
-	c, err := start(ctx, &ready, program, "load", "echo-server", "--sync-dir="+syncDir)
+	c, err := start(ctx, &ready, nil, program, "load", "echo-server", "--sync-dir="+syncDir)
 	if err != nil {
 		return nil, fmt.Errorf("start an echo server: %w", err)
 	}

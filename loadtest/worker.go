@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"runtime"
+	"runtime/debug"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -149,11 +150,16 @@ func (w *worker) begin(ctx context.Context, s *assignment) (err error) {
 	if err := CheckConnectionLimit(s.Silent); err != nil {
 		return err
 	}
+	runtime.GOMAXPROCS(1) // It has one event loop, and shares the machine with the other workers.
+	debug.SetGCPercent(idleGCPercent)
 	if w.load, err = newLoad(nodes[0], p, 2); err == nil {
 		w.createIdleUsers(s.Silent)
 	}
 	return err
 }
+
+// idleGCPercent is the GOGC of a worker with idle users, which allocates little once they are connected.
+const idleGCPercent = 30
 
 // probedPairs is the number of idle pairs per worker that exchange a final message. It is small because
 // their conversations use server memory.

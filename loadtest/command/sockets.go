@@ -15,6 +15,7 @@ import (
 	"kith.example/internal/server"
 	"kith.example/loadtest"
 	"kith.example/loadtest/exit"
+	"kith.example/loadtest/machine"
 	"kith.example/loadtest/simclient"
 )
 
@@ -63,7 +64,7 @@ type LoadSocketsCmd struct {
 	Nodes       int           `default:"1" help:"Number of cluster nodes to start with --spawn. The gateways, or else the nodes, share one listen address."`
 	Rate        int           `placeholder:"N" help:"After the idle measurement, send N messages per second between sampled connections for another --warmup and --duration."`
 	Warmup      time.Duration `default:"10s" help:"Time to wait before each memory reading (at one third of the connections, and at all of them)."`
-	Duration    time.Duration `default:"50s" help:"How long to hold the connections to measure idle CPU usage. This should cover several ping intervals."`
+	Duration    time.Duration `default:"50s" help:"How long to measure idle CPU usage after each memory reading. This should cover several ping intervals."`
 }
 
 // Help returns the detailed help for `kith load sockets`.
@@ -72,7 +73,7 @@ func (LoadSocketsCmd) Help() string {
 
   kith load sockets --spawn
   kith load sockets --spawn --nodes 8
-  kith load sockets --spawn --nodes 3 --gateways 16 --rate 1000
+  kith load sockets --spawn --gateways 58 --connections 1000000 --rate 1000 --slo 'p99<250ms'
   kith load sockets --addr 10.0.0.1:8000 --connections 38000 --worker 'ssh load1 kith' --worker 'ssh load2 kith'
 
 Starts as many load processes as needed. The report shows server memory per connection, kernel memory per
@@ -126,6 +127,11 @@ func (c *LoadSocketsCmd) Run() error {
 	if err != nil {
 		return err
 	}
+	if c.Spawn {
+		if err := c.checkMemory(connections, machine.AvailableBytes()); err != nil {
+			return err
+		}
+	}
 	codec := simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
 	plan := loadtest.Plan{
 		Kind:        "sockets",
@@ -136,6 +142,24 @@ func (c *LoadSocketsCmd) Run() error {
 		Codec:       codec,
 	}
 	return c.measure(plan, perNode, all.Hold, set...)
+}
+
+// The memory of a spawned run without TLS. A connection includes both of its sockets, its session, its user and its client.
+const (
+	connectionBytes = 16 << 10
+	processBytes    = 35 << 20
+)
+
+// checkMemory returns an error if a spawned run needs more than the available memory.
+func (c *LoadSocketsCmd) checkMemory(connections int, available int64) error {
+	fixed := int64(c.Nodes+c.Gateways+c.Processes) * processBytes
+	need := fixed + int64(connections)*connectionBytes
+	if need <= available {
+		return nil
+	}
+	const gib = 1 << 30
+	return exit.Errorf(exit.Machine, "%d connections need about %.1f GiB of memory, but this machine has %.1f GiB available; use --connections %d or fewer",
+		connections, float64(need)/gib, float64(available)/gib, max(0, available-fixed)/connectionBytes)
 }
 
 // evenShare returns the average number of connections per node at which no node is likely to exceed room.
