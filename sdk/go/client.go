@@ -349,7 +349,7 @@ func (c *Client) clearMemory(keepOutbox bool) {
 	defer c.store.Unlock()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.owner.User != "" && c.owner.Tenant != unknownTenant {
+	if c.owner.User != "" {
 		c.erasedOwner = c.owner
 	}
 	if keepOutbox {

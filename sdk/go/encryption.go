@@ -14,7 +14,7 @@ const storeKeyBytes = 32
 // EncryptionOptions turns end-to-end encryption on. Get it from package e2ee, which links the engine.
 type EncryptionOptions struct {
 	// Directory holds each user's keys, encrypted history and files. Exclude it from backups, because a restored copy
-	// would reuse keys.
+	// would reuse keys. Use one per tenant: before the first token, SignOut erases the store by Options.UserID alone.
 	Directory string
 	// Key is optional, and has 32 bytes that seal the store. Without it, the store contains its own key.
 	Key []byte

@@ -45,14 +45,14 @@ func (c *Client) openEngine(ctx context.Context) error {
 func (c *Client) startEngine() *engineHost {
 	opts := c.opts.Encryption
 	previous := c.engine
-	folder := engineFolder(opts.Directory, c.owner)
+	owner := c.owner
 	h := newEngineHost(context.WithValue(c.ctx, internalCallKey{}, true), c, c.opts.Now)
 	c.engine = h
 	openStore := func() (*engineStore, error) {
 		if previous != nil {
 			<-previous.closed
 		}
-		return openEngineStore(folder)
+		return openUserStore(opts.Directory, owner)
 	}
 	h.start(opts.NewEngine, openStore, &enginepb.Open{UserId: c.owner.User, StoreKey: opts.Key}, func(err error) {
 		if err == nil {
@@ -89,6 +89,9 @@ func (c *Client) eraseEngineStore() error {
 		if hasReason(h.failure, reasonStoreInUse) {
 			return h.failure
 		}
+	}
+	if owner.Tenant == unknownTenant {
+		return eraseUserStores(c.opts.Encryption.Directory, owner.User)
 	}
 	return storageError(os.RemoveAll(engineFolder(c.opts.Encryption.Directory, owner)))
 }

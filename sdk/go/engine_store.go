@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"syscall"
 
@@ -38,6 +39,41 @@ type engineStore struct {
 func engineFolder(directory string, owner identity) string {
 	hash := sha256.Sum256([]byte(owner.Tenant + "\x00" + owner.User))
 	return filepath.Join(directory, hex.EncodeToString(hash[:folderNameBytes]))
+}
+
+// userMarker returns the name of an empty file in each of a user's folders. It finds them while the tenant is unknown.
+func userMarker(user string) string {
+	hash := sha256.Sum256([]byte(user))
+	return "user-" + hex.EncodeToString(hash[:folderNameBytes])
+}
+
+// openUserStore is like openEngineStore, and marks the folder as the owner's.
+func openUserStore(directory string, owner identity) (*engineStore, error) {
+	folder := engineFolder(directory, owner)
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return nil, storageError(err)
+	}
+	if err := os.WriteFile(filepath.Join(folder, userMarker(owner.User)), nil, 0o600); err != nil {
+		return nil, storageError(err)
+	}
+	return openEngineStore(folder)
+}
+
+// eraseUserStores deletes a user's stores of any tenant. It fails if one is in use.
+func eraseUserStores(directory, user string) error {
+	markers, _ := fs.Glob(os.DirFS(directory), "*/"+userMarker(user)) // The pattern is valid.
+	for _, marker := range markers {
+		folder := filepath.Join(directory, path.Dir(marker))
+		if s, err := openEngineStore(folder); err == nil {
+			s.close()
+		} else if hasReason(err, reasonStoreInUse) {
+			return err
+		}
+		if err := os.RemoveAll(folder); err != nil {
+			return storageError(err)
+		}
+	}
+	return nil
 }
 
 func openEngineStore(folder string) (*engineStore, error) {

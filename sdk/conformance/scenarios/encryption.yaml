@@ -75,6 +75,31 @@ scenarios:
       - expect: {on: bob, chat: $bobs.local_chat, messages: [one, two, "", three]}
       - expect: {chat: $secret.conversation_id, messages: [one, two, "", three], local_chats: {length: 1}}
 
+  - name: secret-chat-waits
+    checks: [K2, K14]
+    steps:
+      - start
+      - server: {method: Directs.Open, request: {user_id: $ann}}
+      - open_direct: {user: $bob}
+      - kill: {on: bob}
+      - engine: {method: StartSecretChat, request: {user_id: $bob}, as: secret}
+      - watch: {chat: $secret.conversation_id}
+      - send: {chat: $secret.conversation_id, text: one}
+      - settle
+      - expect: {chat: $secret.conversation_id, messages: [one (pending)]}
+      - open: {on: bob}
+      - expect: {chat: $secret.conversation_id, messages: [one], outbox: []}
+      - expect: {on: bob, local_chats: [{last_text: one}]}
+      - offline
+      - expect: {status: connecting}
+      - send: {chat: $secret.conversation_id, text: two}
+      - close
+      - open
+      - watch: {chat: $secret.conversation_id}
+      - expect: {chat: $secret.conversation_id, messages: [one, two (pending)]}
+      - repair
+      - expect: {on: bob, local_chats: [{last_text: two}]}
+
   - name: unlock
     checks: [K3]
     steps:
@@ -131,7 +156,7 @@ scenarios:
       - watch
       - expect: {device: locked}
       - engine: {method: Unlock, request: {recovery_key: $recovery_key}}
-      - engine: {method: Restore, want: {messages: 3, damaged_parts: 0}}
+      - engine: {method: Restore, want: {messages: 3, files: 1, damaged_parts: 0}}
       - expect: {messages: [theirs, mine, ""]}
       - offline
       - download: {bytes: 100000}
@@ -305,6 +330,21 @@ scenarios:
       - close
       - start
       - expect: {device: ready, messages: [""]}
+      - sign_out
+      - expect_files: {want: {count: 0}}
+
+  - name: sign-out-without-token
+    checks: [K11]
+    steps:
+      - start
+      - close
+      - open: {user: $cat}
+      - expect: {device: ready}
+      - sign_out # The storage no longer has a current user, or their tenant.
+      - close
+      - offline
+      - open: {token_url: $token_url, user_id: $ann}
+      - expect_files: {want: {count: {at_least: 1}}}
       - sign_out
       - expect_files: {want: {count: 0}}
 

@@ -150,6 +150,23 @@ for (const platform of Object.keys(platforms))
       assert.deepEqual(await readdir(ann.directory), []);
     });
 
+    test('a sign-out without a token deletes the store of `userId`, unless it is in use', async (t) => {
+      const { KithClient } = await load('node/index.js');
+      const ann = await new Device(t, platform).open();
+      async function signOut(userId) {
+        const getToken = () => Promise.reject(new Error('offline'));
+        const kith = await KithClient.open({ url, userId, getToken, plugins: [(await ann.entry()).create()] });
+        await kith.signOut().finally(() => kith.close());
+      }
+      await assert.rejects(signOut(ann.user), { reason: 'store_in_use' });
+      await ann.kith.close();
+      const stored = await ann.files();
+      await signOut('another');
+      assert.deepEqual(await ann.files(), stored);
+      await signOut(ann.user);
+      assert.deepEqual(await readdir(ann.directory), []);
+    });
+
     test('a preview decrypts a message without changing the store, and the client decrypts it again', async (t) => {
       const { ann, bob, chat } = await twoUsers(t);
       await ann.kith.close();

@@ -74,7 +74,7 @@ final class EngineHost {
         close()
         client.encryptedChats.set([:])
         client.deviceStatus.set(DeviceStatus(.starting))
-        try EngineStore(in: options.directory, owner: owner).erase()
+        try EngineStore.erase(in: options.directory, owner: owner)
     }
 
     func setConnected(_ connected: Bool) {

@@ -15,10 +15,14 @@ final class EngineStore {
     private var lockFile: FileHandle?
     private var isClosed = false
 
-    init(in parent: URL, owner: Owner, isReadOnly: Bool = false) throws {
-        self.isReadOnly = isReadOnly
+    convenience init(in parent: URL, owner: Owner, isReadOnly: Bool = false) throws {
         // Linux has no CryptoKit to hash the name. Tenants and user IDs are short enough for it to fit.
-        directory = parent.absoluteURL.resolvingSymlinksInPath().appending(path: Data("\(owner.tenant)/\(owner.userId)".utf8).hex)
+        try self.init(in: parent, name: Data("\(owner.tenant)/\(owner.userId)".utf8).hex, isReadOnly: isReadOnly)
+    }
+
+    private init(in parent: URL, name: String, isReadOnly: Bool) throws {
+        self.isReadOnly = isReadOnly
+        directory = parent.absoluteURL.resolvingSymlinksInPath().appending(path: name)
         rows = SqliteStorage(file: directory.appending(path: "engine.db"), maxBytes: .max, mode: isReadOnly ? .readOnly : .strict)
         if !isReadOnly { try accessStorage(acquire) }
     }
@@ -51,8 +55,20 @@ final class EngineStore {
         if !isReadOnly { Self.locked.remove(directory.path) }
     }
 
+    /// Deletes the store of `owner`. If the tenant is unknown, it deletes the user's stores of any tenant.
+    static func erase(in parent: URL, owner: Owner) throws {
+        guard owner == .provisional(owner.userId) else { return try EngineStore(in: parent, owner: owner).erase() }
+        guard FileManager.default.fileExists(atPath: parent.path) else { return }
+        // A tenant has no slash, so the user ID follows the first one.
+        let pattern = "^(?:(?!2f)..)*2f\(Data(owner.userId.utf8).hex)$"
+        let names = try accessStorage { try FileManager.default.contentsOfDirectory(atPath: parent.path) }
+        for name in names where name.range(of: pattern, options: .regularExpression) != nil {
+            try EngineStore(in: parent, name: name, isReadOnly: false).erase()
+        }
+    }
+
     /// Deletes the store, and closes it. The keys go first, in case the process is killed.
-    func erase() throws {
+    private func erase() throws {
         defer { close() }
         rows.close()
         try accessStorage {

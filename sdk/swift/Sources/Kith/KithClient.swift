@@ -540,7 +540,7 @@ public final class KithClient {
 
     private func erase(keepOutbox: Bool) throws {
         clearMemory()
-        let erasure = Result { try verifiedOwner.map { try engine?.erase($0) } }
+        let erasure = Result { try owner.map { try engine?.erase($0) } }
         try store.eraseUserData(of: owner, keepOutbox: keepOutbox)
         _ = try erasure.get()
     }

@@ -7,7 +7,8 @@ extension Encryption {
     ///
     /// - Parameters:
     ///   - directory: Holds each user's keys, messages and files, which exist nowhere else. Never restore it from a backup,
-    ///     because that would reuse keys. For push previews, put it in an app group's container.
+    ///     because that would reuse keys. For push previews, put it in an app group's container. Use one per tenant: before
+    ///     the first token, a sign-out erases the store by `userId` alone.
     ///   - key: 32 bytes that encrypt the store, such as a key from the Keychain. Without it, the store contains its own key.
     public init(directory: URL, key: Data? = nil) {
         self.init(directory: directory, key: key) { NativeEngine() }

@@ -11,7 +11,8 @@ import { attach, type Attached } from './attach.ts';
 import { openFile, type Ask } from './attachments.ts';
 import { createState } from './chats.ts';
 import type { EngineCall } from './exchange.ts';
-import { storeName, type Runtime } from './runtime.ts';
+import { eraseLastStore, eraseStore, rememberTenant } from './last-tenant.ts';
+import type { Runtime } from './runtime.ts';
 
 /** BackupResult counts what a backup has uploaded. */
 export interface BackupResult {
@@ -53,14 +54,16 @@ export function createPlugin(runtime: Runtime): NativeEncryption {
 
   const plugin: Plugin = async (kith) => {
     if (current) throw new KithError('invalid', 'another client uses this plugin');
-    const name = storeName(kith.tenant, kith.userId);
+    const { tenant, userId } = kith;
     current = { kith, attached: attach(kith, runtime, state) };
     const { close } = await current.attached.catch((error: KithError) => {
       detach();
       throw error;
     });
-    return { close: () => close().finally(detach), erase: () => runtime.deleteStore(name) };
+    await rememberTenant(runtime, tenant, userId).catch(kith.core.onError);
+    return { close: () => close().finally(detach), erase: () => eraseStore(runtime, tenant, userId) };
   };
+  plugin.eraseUser = (userId) => eraseLastStore(runtime, userId);
 
   const ask: Ask = async (method, request) => (await requireClient().attached).ask(method, request);
   const methods = createMethods(ask, () => requireClient().kith);

@@ -7,6 +7,8 @@ export interface Runtime {
   startEngine(): Promise<Engine>;
   /** openStore opens or creates a user's store. Unless `readOnly` is set, it fails if the store is in use. */
   openStore(name: string, options: { readOnly: boolean }): Promise<Store>;
+  /** openFiles returns only the files of a store, and takes no lock. */
+  openFiles(name: string): Promise<FileDirectory>;
   /** deleteStore deletes a store that is not open. */
   deleteStore(name: string): Promise<void>;
   /** storeKey returns the 32 bytes that seal the rows. Without them, the engine keeps its key in the store. */

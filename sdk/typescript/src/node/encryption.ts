@@ -8,7 +8,7 @@ import { createPlugin, type NativeEncryption } from '../native/plugin.ts';
 import { preview, type PreviewRequest } from '../native/preview.ts';
 import { requireStoreKey, type Runtime } from '../native/runtime.ts';
 import type { Event } from '../types.ts';
-import { openStore } from './engine-store.ts';
+import { openFiles, openStore } from './engine-store.ts';
 import { startWasmEngine } from './wasm-engine.ts';
 
 export type * from '../native/types.ts';
@@ -43,6 +43,7 @@ function createRuntime({ directory, key }: EncryptionOptions): Runtime {
   return {
     startEngine: startWasmEngine,
     openStore: (name, { readOnly }) => openStore(pathOf(name), readOnly),
+    openFiles: async (name) => openFiles(pathOf(name)),
     deleteStore: (name) => rm(pathOf(name), { recursive: true, force: true }),
     storeKey: async () => key,
   };

@@ -15,10 +15,12 @@ export async function openStore(directory: string, readOnly: boolean): Promise<S
     throw lockedCodes.includes((error.cause as NodeJS.ErrnoException).code ?? '') ? storeInUse(error.cause) : error;
   });
   const rows = await requireIntact(storage);
-  return { rows, files: fileDirectory(join(directory, 'files')), close: async () => rows.close?.() };
+  return { rows, files: openFiles(directory), close: async () => rows.close?.() };
 }
 
-function fileDirectory(directory: string): FileDirectory {
+export function openFiles(store: string): FileDirectory {
+  const directory = join(store, 'files');
+
   function pathOf(name: string) {
     if (!/^[a-z0-9-]+$/.test(name)) throw new KithError('invalid', `invalid file name ${name}`);
     return join(directory, name);

@@ -3,7 +3,14 @@
 import { KithError } from '../errors.ts';
 import { createPlugin, type NativeEncryption } from '../native/plugin.ts';
 import { preview, type PreviewRequest } from '../native/preview.ts';
-import { requireIntact, requireStoreKey, storeInUse, type Runtime, type Store } from '../native/runtime.ts';
+import {
+  requireIntact,
+  requireStoreKey,
+  storeInUse,
+  type FileDirectory,
+  type Runtime,
+  type Store,
+} from '../native/runtime.ts';
 import { sqliteStorage, type SqliteDatabase } from '../react-native.ts';
 import type { Event } from '../types.ts';
 
@@ -64,6 +71,10 @@ function createRuntime(options: EncryptionOptions): Runtime {
       return { exchange: (input) => module.exchange(engine, input), close: () => module.closeEngine(engine) };
     },
     openStore: (name, { readOnly }) => openStore(options, storeOf(name), readOnly),
+    async openFiles(name) {
+      await module.createStore(storeOf(name));
+      return filesOf(module, storeOf(name));
+    },
     deleteStore: (name) => module.deleteStore(storeOf(name)).catch((cause) => Promise.reject(storageError(cause))),
     async storeKey() {
       const key = await getKey().catch((cause) => Promise.reject(storageError(cause)));
@@ -72,6 +83,13 @@ function createRuntime(options: EncryptionOptions): Runtime {
     },
   };
 }
+
+const filesOf = (module: EngineModule, store: string): FileDirectory => ({
+  size: (name) => module.fileSize(store, name),
+  read: (name, offset, size) => module.readFile(store, name, offset, size),
+  append: (name, data) => module.appendFile(store, name, data),
+  delete: (name) => module.deleteFile(store, name),
+});
 
 async function openStore({ module, sqlite }: EncryptionOptions, store: string, readOnly: boolean): Promise<Store> {
   if (!readOnly && storesInUse.has(store)) throw storeInUse();
@@ -86,12 +104,7 @@ async function openStore({ module, sqlite }: EncryptionOptions, store: string, r
     const rows = await requireIntact(await sqliteStorage(database, 'rows.db', { repair: false }));
     return {
       rows,
-      files: {
-        size: (name) => module.fileSize(store, name),
-        read: (name, offset, size) => module.readFile(store, name, offset, size),
-        append: (name, data) => module.appendFile(store, name, data),
-        delete: (name) => module.deleteFile(store, name),
-      },
+      files: filesOf(module, store),
       close: () => Promise.resolve(rows.close?.()).finally(release),
     };
   } catch (cause) {

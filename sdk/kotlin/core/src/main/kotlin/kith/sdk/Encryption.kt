@@ -13,7 +13,7 @@ import kotlinx.coroutines.withContext
  * Turns on end-to-end encryption, as [KithOptions.encryption]. It needs the artifact `kith-engine`.
  *
  * @param directory Holds each user's keys, messages and files, which exist nowhere else. Exclude it from backups, because
- *   a restored copy would reuse keys.
+ *   a restored copy would reuse keys. Use one per tenant: before the first token, a sign-out erases the store by `userId` alone.
  * @param key 32 bytes that encrypt the store, such as a key that the Android Keystore protects. Without it, the store contains
  *   its own key.
  */

@@ -64,7 +64,7 @@ internal class EngineHost(private val client: KithClient, private val options: E
         loop?.close(signedOut())
         chats.value = emptyMap()
         device.value = deviceStatus(DeviceStatus.State.STARTING)
-        EngineStore(options.directory, owner).erase()
+        EngineStore.erase(options.directory, owner)
     }
 
     fun setConnected(connected: Boolean) {

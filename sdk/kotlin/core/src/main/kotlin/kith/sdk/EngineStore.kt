@@ -17,8 +17,10 @@ import kith.engine.v1.Row
  * One user's rows and files for the encryption engine. They are not a cache, so corruption is never repaired. Unless the store is
  * [readOnly], it is locked until [close].
  */
-internal class EngineStore(parent: File, owner: String, val readOnly: Boolean = false) : Closeable {
-    private val directory = accessStorage { File(parent, hash(owner)).canonicalFile }
+internal class EngineStore private constructor(folder: File, val readOnly: Boolean, private val marker: String) : Closeable {
+    constructor(parent: File, owner: String, readOnly: Boolean = false) : this(File(parent, hash(owner)), readOnly, markerOf(owner))
+
+    private val directory = accessStorage { folder.canonicalFile }
     private val files = File(directory, "files")
     private val database = File(directory, "engine.db")
     private val rows = platformStorage(database, if (readOnly) SqlStorage.Mode.READ_ONLY else SqlStorage.Mode.STRICT)
@@ -61,7 +63,7 @@ internal class EngineStore(parent: File, owner: String, val readOnly: Boolean = 
 
     /** Deletes the store, and closes it. The keys go first, in case the process is killed. */
     @Synchronized
-    fun erase() = use {
+    private fun erase() = use {
         accessStorage {
             rows.close()
             Files.deleteIfExists(database.toPath())
@@ -94,6 +96,7 @@ internal class EngineStore(parent: File, owner: String, val readOnly: Boolean = 
         try {
             Files.createDirectories(files.toPath())
             directory.restrictToOwner()
+            File(directory, marker).createNewFile()
             file = RandomAccessFile(File(directory, "lock"), "rw")
             file.channel.tryLock() ?: throw inUse()
             return file
@@ -106,21 +109,31 @@ internal class EngineStore(parent: File, owner: String, val readOnly: Boolean = 
 
     private fun inUse() = KithError(KithError.STORAGE, "another client is using the encryption store", "store_in_use")
 
-    private companion object {
-        val FILE_NAME = Regex("[a-z0-9-]+")
+    companion object {
+        private val FILE_NAME = Regex("[a-z0-9-]+")
 
         /** The directories that this process has locked. Opening and closing a lock file again would release its lock. */
-        val locked: MutableSet<File> = ConcurrentHashMap.newKeySet()
+        private val locked: MutableSet<File> = ConcurrentHashMap.newKeySet()
 
-        fun hash(owner: String) = MessageDigest.getInstance("SHA-256").digest(owner.toByteArray()).joinToString("") { "%02x".format(it) }
+        /** Deletes the store of [owner]. If the tenant is unknown, it deletes the user's stores of any tenant. */
+        fun erase(parent: File, owner: String) {
+            if (owner != provisionalOwner(owner.substringAfter('/'))) return EngineStore(parent, owner).erase()
+            val marker = markerOf(owner)
+            for (folder in parent.listFiles().orEmpty()) if (File(folder, marker).exists()) EngineStore(folder, false, marker).erase()
+        }
 
-        fun platformStorage(file: File, mode: SqlStorage.Mode) = if (System.getProperty("java.runtime.name") == "Android Runtime") {
+        /** Returns the name of an empty file in each of a user's stores. */
+        private fun markerOf(owner: String) = "user-" + hash(owner.substringAfter('/'))
+
+        private fun hash(owner: String) = MessageDigest.getInstance("SHA-256").digest(owner.toByteArray()).joinToString("") { "%02x".format(it) }
+
+        private fun platformStorage(file: File, mode: SqlStorage.Mode) = if (System.getProperty("java.runtime.name") == "Android Runtime") {
             androidStorage(file, Long.MAX_VALUE, mode)
         } else {
             jdbcStorage(file, Long.MAX_VALUE, mode)
         }
 
-        fun File.restrictToOwner() {
+        private fun File.restrictToOwner() {
             setReadable(false, false)
             setWritable(false, false)
             setExecutable(false, false)

@@ -572,7 +572,7 @@ class KithClient private constructor(
     private fun erase(keepOutbox: Boolean = false) {
         clearMemory()
         try {
-            verifiedOwner?.let { engine?.erase(it) }
+            owner?.let { engine?.erase(it) }
         } finally {
             store.eraseUserData(owner, keepOutbox)
         }
