@@ -153,17 +153,18 @@ export const defaultStrings = {
 
   link: 'Link',
   linkDevice: 'Link this device',
-  enterKey: 'Enter your recovery key to use your encrypted chats here. A device that is already linked can show it.',
+  enterKey:
+    'Enter your recovery key to use your encrypted chats here. A device that is already linked can show it. Earlier messages appear only if you have a backup.',
   unlock: 'Link device',
   lostKey: 'I’ve lost my key',
   resetQuestion: 'Reset your encryption keys?',
   resetDescription:
-    'Your backup will be deleted, and your secret chats will end. You’ll get a new recovery key, and will need to link your other devices again. Your contacts will see that your safety number has changed.',
+    'Your backup and any Passport documents will be deleted, and your secret chats will end. You’ll get a new recovery key, and will need to link your other devices again. Your contacts will see that your safety number has changed.',
   reset: 'Reset',
 
   safetyNumber: 'Safety number',
   compareNumbers: (name: string) =>
-    `Compare this number with the one on ${name}’s device, in person or on a call. If they match, no one else can read your messages.`,
+    `Compare this number with the one on ${name}’s device, in person or on a call. If they match, no one is impersonating either of you.`,
   noSafetyNumber: (name: string) => `${name} hasn’t set up encryption yet.`,
   identityChanged: (name: string) => `Your safety number with ${name} has changed.`,
   identityChangedDescription:
@@ -174,9 +175,9 @@ export const defaultStrings = {
 
   newMembers: 'New members',
   newMembersNotice: (count: number) =>
-    count === 1 ? '1 new member has access to your messages.' : `${count} new members have access to your messages.`,
+    count === 1 ? '1 person was given access to new messages.' : `${count} people were given access to new messages.`,
   newMembersDescription:
-    'These people were given access to this group’s messages. If you don’t recognize someone, don’t send anything private.',
+    'These people were given access to this group’s new messages. If you don’t recognize someone, don’t send anything private.',
   noNewMembers: 'No new members',
   noLongerMember: 'No longer in the group',
   acknowledge: 'OK',

@@ -133,14 +133,14 @@ for (const [engine, other] of [
     await annsApp.page.getByRole('button', { name: /, Sent,/ }).waitFor();
     await bob.call('Groups.Join', { conversation_id });
     await annsApp.writes('Welcome');
-    await annsApp.sees('1 new member has access to your messages.');
+    await annsApp.sees('1 person was given access to new messages.');
     await annsApp.checkScreen(`${engine}-members-notice`);
     await annsApp.presses('Review');
     await annsApp.sees(bob.id);
     await annsApp.checkScreen(`${engine}-members`);
     await annsApp.presses('OK');
     await annsApp.sees('Welcome');
-    await until(0, () => annsApp.text(/new member/).count());
+    await until(0, () => annsApp.text(/given access/).count());
     await bobsApp.presses('Back');
     await bobsApp.sees('Ann: Welcome');
   });
