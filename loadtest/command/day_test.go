@@ -29,7 +29,7 @@ func TestLoadDay_RunsOwnTrafficForTenantThatSignsTokens(t *testing.T) {
 		// On a busy machine, a short run may end before the first edit or reconnect. Repeat it more slowly.
 		plan.Duration = 500 * time.Millisecond
 		r, err := loadtest.Day(t.Context(), server, plan)
-		for plan.Rate > 1 && (exit.Of(err) == exit.Process || err == nil && !(hasFigure(r, "edit_p99") && hasFigure(r, "back_p99"))) {
+		for plan.Rate > 1 && (exit.Of(err) == exit.Process || err == nil && (!hasFigure(r, "edit_p99") || !hasFigure(r, "back_p99"))) {
 			plan.Rate /= 2
 			plan.Churn = (plan.Churn + 1) / 2
 			plan.Duration *= 2
