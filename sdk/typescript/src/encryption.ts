@@ -12,6 +12,7 @@ import type { LocalFiles, OpenFile } from './encryption/local-files.ts';
 import { createRoute } from './encryption/routing.ts';
 import {
   createState,
+  deleteDatabase,
   engineProxy,
   eraseStores,
   isEncryptionSupported,
@@ -112,6 +113,9 @@ export function createEncryption(options: EncryptionOptions = {}): Encryption {
     attached = { kith, invoke, files };
     return handle;
   };
+  plugin.eraseUser = async (userId) => {
+    await Promise.all((await listStores(userId, options)).map(deleteDatabase));
+  };
   const engine = engineProxy(async (method, args) => current().invoke(method, args));
   const signals = { status: state.deviceState, chats: state.chatStates, trust: state.trust };
   return Object.assign(
@@ -134,16 +138,21 @@ function storeNames({ tenant, userId, deviceId }: KithClient, options: Encryptio
   return { prefix, name: prefix + encodeURIComponent(deviceId) };
 }
 
+/** listStores returns the names of a user's databases, for any tenant and device. */
+async function listStores(userId: string, options: EncryptionOptions): Promise<string[]> {
+  const wanted = [options.name ?? 'kith', userId, 'encryption'].map(encodeURIComponent).join('/');
+  const databases = (await indexedDB.databases?.().catch(() => [])) ?? [];
+  return databases.flatMap(({ name = '' }) => {
+    const [app, , user, kind] = name.split('/');
+    return [app, user, kind].join('/') === wanted ? [name] : [];
+  });
+}
+
 /** requireSameDevice keeps a token from replacing the user's key database with an empty one, which trusts any key. */
 async function requireSameDevice(kith: KithClient, options: EncryptionOptions) {
   const { name } = storeNames(kith, options);
-  const databases = (await indexedDB.databases?.().catch(() => [])) ?? [];
-  const stored = databases.map((database) => database.name ?? '');
-  const userOf = (database: string) => {
-    const [app, , user, kind] = database.split('/');
-    return [app, user, kind].join('/');
-  };
-  if (!stored.includes(name) && stored.map(userOf).includes(userOf(name)))
+  const stored = await listStores(kith.userId, options);
+  if (stored.length && !stored.includes(name))
     throw new KithError('unauthorized', 'the encryption keys are stored under another device or tenant', {
       reason: 'device_changed',
     });

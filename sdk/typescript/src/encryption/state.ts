@@ -47,7 +47,7 @@ export const engineProxy = (invoke: Invoke) =>
   });
 
 /** deleteDatabase does not wait for other tabs. The browser finishes the deletion once they close the database. */
-const deleteDatabase = (name: string) =>
+export const deleteDatabase = (name: string) =>
   new Promise((resolve) => {
     const request = indexedDB.deleteDatabase(name);
     request.onsuccess = request.onerror = request.onblocked = resolve;
