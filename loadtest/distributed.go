@@ -42,14 +42,15 @@ func (all Processes) start(ctx context.Context, s *Server, p Plan, endpoints []*
 	codec, _ := p.Codec.(simclient.Centrifuge) // Distributed runs only support Kith.
 	for i := range shares {
 		one := &assignment{
-			Worker:   i,
-			Tokens:   map[string]string{},
-			InFlight: p.InFlight,
-			Size:     p.Size,
-			Hasty:    p.Hasty,
-			Warmup:   p.Warmup,
-			Duration: p.Duration,
-			Codec:    codec,
+			Worker:    i,
+			AllSilent: p.Connections,
+			Tokens:    map[string]string{},
+			InFlight:  p.InFlight,
+			Size:      p.Size,
+			Hasty:     p.Hasty,
+			Warmup:    p.Warmup,
+			Duration:  p.Duration,
+			Codec:     codec,
 		}
 		one.First = 2*part(p.Users/2, i, n) + part(p.Connections, i, n)
 		one.Users = 2 * (part(p.Users/2, i+1, n) - part(p.Users/2, i, n))

@@ -157,9 +157,8 @@ func (c *Child) awaitHealthy(ctx context.Context) error {
 }
 
 // AddGateways starts gateways for the server's cluster. It returns the first one, with the rest in Others.
-// connections is the limit of each gateway. If shared is true, they all listen on one address. Stop also
-// stops the gateways.
-func (c *Child) AddGateways(ctx context.Context, gateways, connections int, shared bool) (*Server, error) {
+// connections is the limit of each gateway. Stop also stops the gateways.
+func (c *Child) AddGateways(ctx context.Context, gateways, connections int) (*Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, growTimeout)
 	defer cancel()
 	var i adminapi.Invitation
@@ -170,9 +169,6 @@ func (c *Child) AddGateways(ctx context.Context, gateways, connections int, shar
 	for n := 1; n <= gateways; n++ {
 		g := &Child{options: options{c.program, connections, c.raw}, gateway: true}
 		g.settings = append(slices.Clone(c.settings), fmt.Sprint("cluster.name=gateway-", n), "cluster.join="+i.Join)
-		if shared && n > 1 {
-			g.settings = append(g.settings, SharedAddress(all[0].Address, c.raw)...)
-		}
 		// As on a machine of its own, a gateway sizes its event loops and threads by the cores that it gets.
 		g.env = []string{fmt.Sprint("GOMAXPROCS=", max(1, runtime.GOMAXPROCS(0)/gateways))}
 		g.TLS = c.TLS

@@ -25,7 +25,7 @@ const (
 	// connectedAtOnce is the number of users that a worker connects per command.
 	connectedAtOnce = 1000
 	// rampingWorkers is the number of workers that connect users at the same time.
-	rampingWorkers = 4
+	rampingWorkers = 2
 	// rampTimeout limits each part of the ramp-up.
 	rampTimeout = time.Hour
 	// probeInFlight limits a sampled user's unacknowledged messages. It is the default of the other workloads.
@@ -48,8 +48,8 @@ func (s socketSnapshot) idleCores() float64 {
 	return (s.held.usage.CPU - s.usage.CPU).Seconds() / s.held.at.Sub(s.at).Seconds()
 }
 
-// Hold runs the Idle workload across several processes, against one server or several nodes that share its
-// address. It also measures kernel memory and, for Plan.Duration, idle CPU. Finally, a sample of users
+// Hold runs the Idle workload across several processes, against one server, several nodes that share its
+// address, or gateways. It also measures kernel memory and, for Plan.Duration, idle CPU. Finally, a sample of users
 // exchanges messages to verify that the sockets still work: one each, or at Plan.Rate if it is set.
 func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Connections < firstPart*len(all) {
@@ -69,7 +69,11 @@ func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, erro
 			return nil, err
 		}
 	}
-	c, err := all.start(ctx, s, p, []*Server{s})
+	endpoints := []*Server{s}
+	if s.Backends != nil {
+		endpoints = s.nodes()
+	}
+	c, err := all.start(ctx, s, p, endpoints)
 	if err != nil {
 		return nil, err
 	}

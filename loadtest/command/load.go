@@ -91,7 +91,7 @@ type loadFlags struct {
 	reportFlags
 
 	together   bool // the load is split across several processes
-	oneAddress bool // all gateways, or else all nodes, share one client address
+	oneAddress bool // all nodes share one client address
 	nodes      int  // number of nodes to spawn; zero if the test does not support clusters
 	sets       int  // number of replica sets to spawn, each with that many nodes; zero for one set
 	gateways   int  // number of gateways to spawn
@@ -552,6 +552,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		if c.Addr != "" || c.Internal != "" || c.SigningKey != "" {
 			return nil, usage("--spawn cannot be used with --addr or --internal, or with --signing-key")
 		}
+		settings = append(settings, c.Set...)
 		perNode, err := c.perNode(connections)
 		if err != nil {
 			return nil, err
@@ -580,7 +581,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 			return nil, exit.With(exit.Server, err)
 		}
 		defer func() { err = errors.Join(err, exit.With(exit.Server, child.Stop())) }()
-		if c.oneAddress && c.gateways == 0 {
+		if c.oneAddress {
 			settings = append(settings, loadtest.SharedAddress(child.Address, c.Raw)...)
 		}
 		server, err := c.grow(ctx, child, limit, spawn)
@@ -622,7 +623,7 @@ func (c *loadFlags) grow(ctx context.Context, child *loadtest.Child, perGateway 
 	if c.gateways == 0 {
 		return &child.Server, nil
 	}
-	return child.AddGateways(ctx, c.gateways, perGateway, c.oneAddress)
+	return child.AddGateways(ctx, c.gateways, perGateway)
 }
 
 // runningNodes returns the first server in --addr, with any remaining nodes in its Others field.

@@ -61,7 +61,7 @@ type LoadSocketsCmd struct {
 	processFlags
 	gatewayFlag
 	Connections int           `placeholder:"N" help:"Number of connections, one per user. Default with --spawn: the most that the open file limit allows."`
-	Nodes       int           `default:"1" help:"Number of cluster nodes to start with --spawn. The gateways, or else the nodes, share one listen address."`
+	Nodes       int           `default:"1" help:"Number of cluster nodes to start with --spawn. Without gateways, they share one listen address."`
 	Rate        int           `placeholder:"N" help:"After the idle measurement, send N messages per second between sampled connections for another --warmup and --duration."`
 	Warmup      time.Duration `default:"10s" help:"Time to wait before each memory reading (at one third of the connections, and at all of them)."`
 	Duration    time.Duration `default:"50s" help:"How long to measure idle CPU usage after each memory reading. This should cover several ping intervals."`
@@ -99,9 +99,9 @@ func (c *LoadSocketsCmd) Run() error {
 	var set []string
 	if c.Nodes > 1 || c.Gateways > 0 {
 		c.nodes = c.Nodes
-		c.oneAddress = true
 	}
 	if c.Nodes > 1 && c.Gateways == 0 {
+		c.oneAddress = true
 		// Every node stores all users. Default-sized caches would grow during the test and inflate the
 		// measured memory per connection.
 		set = []string{"storage.cache_bytes=8MiB", "storage.mem_table_bytes=4MiB"}

@@ -23,7 +23,7 @@ import (
 
 const (
 	// protocol is the version of the worker protocol. Increment it when requests or responses change.
-	protocol = 1
+	protocol = 2
 	// maxLineBytes limits one request or response. The largest contains 19,000 tokens of a few hundred
 	// bytes each.
 	maxLineBytes      = 64 << 20
