@@ -32,6 +32,8 @@ const (
 	probeInFlight = 8
 	// minAvailableBytes is the free memory at which a ramp-up stops, before the kernel kills a process.
 	minAvailableBytes = 256 << 20
+	// holding is the name of a phase in which the sockets are idle.
+	holding = "holding"
 	// metricSessions counts the sessions of a node.
 	metricSessions = "kith_gateway_sessions"
 )
@@ -174,11 +176,15 @@ func (l *leader) checkRampLimits(deadline time.Time) error {
 // hold ramps up all connections and measures their memory and idle CPU.
 func (l *leader) hold(ctx context.Context) (*Report, error) {
 	first := l.plan.Connections / l.Size() / firstPart
-	few, err := l.connectAndMeasure(ctx, "holding", 0, first)
+	few, err := l.connectAndMeasure(ctx, holding, 0, first)
 	if err != nil {
 		return nil, err
 	}
-	all, err := l.connectAndMeasure(ctx, result.Measuring, first, math.MaxInt)
+	phase := result.Measuring
+	if l.plan.Rate > 0 { // The report's CPU usage must cover only the messages.
+		phase = holding
+	}
+	all, err := l.connectAndMeasure(ctx, phase, first, math.MaxInt)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -98,9 +99,12 @@ func (g *Gateway) readNodes() (all []membership.Member) {
 	return all
 }
 
+// saveNodesInterval is how often a gateway looks for changes of the cluster's nodes.
+const saveNodesInterval = time.Second
+
 // saveNodes keeps NodesFile up to date until the gateway stops.
 func (g *Gateway) saveNodes() {
-	for saved := g.readNodes(); g.NodesFile != "" && transport.Sleep(g.Ctx, gossip.HeartbeatInterval); {
+	for saved := g.readNodes(); g.NodesFile != "" && transport.Sleep(g.Ctx, saveNodesInterval); {
 		all, sharded := g.KnownNodes()
 		if !sharded || !g.Connected() || slices.Equal(all, saved) {
 			continue

@@ -32,7 +32,7 @@ type subscription struct {
 	revision       uint64                            // of the last published entry that wrote anything
 	unsent         []*pb.PeerOutcome                 // of the entries since the last commit
 	sets           []byte                            // for the next commit; see Commit.sets
-	progressDue    bool                              // sendProgress is scheduled
+	progress       *time.Timer                       // calls sendProgress; nil if the last commit has the current index
 	tenants        map[entity.Tenant]*tenancy.Tenant // as last sent
 	tenantsVersion uint64
 }
@@ -107,9 +107,8 @@ func (s *subscription) publish(index uint64, e *replica.Entry) {
 	case urgent, s.sets != nil:
 		s.sendCommit()
 	case s.gateway.isNode && s.unsent == nil: // The next heartbeat carries the progress.
-	case !s.progressDue:
-		s.progressDue = true
-		time.AfterFunc(progressDelay, s.sendProgress)
+	case s.progress == nil:
+		s.progress = time.AfterFunc(progressDelay, s.sendProgress)
 	}
 }
 
@@ -121,7 +120,6 @@ func (s *subscription) isUrgent(e *entity.Event) bool {
 func (s *subscription) sendProgress() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.progressDue = false
 	s.sendCommit()
 }
 
@@ -130,6 +128,10 @@ func (s *subscription) sendCommit() {
 	commit := &clusterpb.Commit{Index: s.index, Revision: s.revision, Outcomes: s.unsent, Sets: s.sets}
 	s.unsent = nil
 	s.sets = nil
+	if s.progress != nil {
+		s.progress.Stop()
+		s.progress = nil
+	}
 	if !s.ended.Load() {
 		s.out.Put(&clusterpb.Message{Kind: &clusterpb.Message_Commit{Commit: commit}})
 	}

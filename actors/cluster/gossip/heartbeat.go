@@ -18,7 +18,7 @@ type Checksum struct {
 const MaxFeedBytes = 128 << 20
 
 // Heartbeat is the status that each node sends to its peers and gateways four times a second. Gateways
-// send one to each node, with only the fields that apply to them.
+// send one a second to each node, with only the fields that apply to them.
 type Heartbeat struct {
 	ID       uint64 `json:"id"`
 	Name     string `json:"name"`

@@ -70,13 +70,13 @@ func (c *client) PublishedRevision() uint64 { return c.revision.Load() }
 // CheckInterval is how often a client checks its feed and the leader.
 const CheckInterval = 100 * time.Millisecond
 
+// heartbeatInterval is how often a client reports to the nodes, which only keep its presence and their logs for it.
+const heartbeatInterval = time.Second
+
 // run keeps the client connected until ctx is done.
 func (c *client) run(ctx context.Context) {
 	checks := time.NewTicker(CheckInterval)
-	heartbeats := time.NewTicker(gossip.HeartbeatInterval)
-	if c.gateway == nil {
-		heartbeats.Reset(otherSetHeartbeatInterval)
-	}
+	heartbeats := time.NewTicker(heartbeatInterval)
 	defer checks.Stop()
 	defer heartbeats.Stop()
 	defer c.gate.release(true, FailUnreachable)
@@ -230,9 +230,3 @@ func (c *client) recoverCallback() {
 		c.Log.Error("callback panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
 	}
 }
-
-const (
-	// otherSetHeartbeatInterval is how often a node reports to the nodes of other replica sets, which only
-	// keep its presence and their logs for it.
-	otherSetHeartbeatInterval = time.Second
-)
