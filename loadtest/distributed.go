@@ -30,6 +30,7 @@ type leader struct {
 	*coordinator.Group
 	server *Server
 	plan   Plan
+	filled connectionCounts
 }
 
 // part splits total among n workers and returns the start of worker i's share.
@@ -42,15 +43,14 @@ func (all Processes) start(ctx context.Context, s *Server, p Plan, endpoints []*
 	codec, _ := p.Codec.(simclient.Centrifuge) // Distributed runs only support Kith.
 	for i := range shares {
 		one := &assignment{
-			Worker:    i,
-			AllSilent: p.Connections,
-			Tokens:    map[string]string{},
-			InFlight:  p.InFlight,
-			Size:      p.Size,
-			Hasty:     p.Hasty,
-			Warmup:    p.Warmup,
-			Duration:  p.Duration,
-			Codec:     codec,
+			Worker:   i,
+			Tokens:   map[string]string{},
+			InFlight: p.InFlight,
+			Size:     p.Size,
+			Hasty:    p.Hasty,
+			Warmup:   p.Warmup,
+			Duration: p.Duration,
+			Codec:    codec,
 		}
 		one.First = 2*part(p.Users/2, i, n) + part(p.Connections, i, n)
 		one.Users = 2 * (part(p.Users/2, i+1, n) - part(p.Users/2, i, n))
@@ -72,7 +72,7 @@ func (all Processes) start(ctx context.Context, s *Server, p Plan, endpoints []*
 	if err != nil {
 		return nil, err
 	}
-	c := &leader{Group: t, server: s, plan: p}
+	c := &leader{Group: t, server: s, plan: p, filled: make(connectionCounts, len(endpoints))}
 	if _, err := c.ask(ctx, func(i int) command { return command{Share: shares[i]} }); err != nil {
 		c.Close()
 		return nil, err

@@ -100,6 +100,25 @@ func TestHold_ProbesOldestToNewest(t *testing.T) {
 	}
 }
 
+func TestConnectionCounts_StayEven(t *testing.T) {
+	counts := make(connectionCounts, 20)
+	total := 0
+	for i := range 500 {
+		users := []int{connectedAtOnce, 315, connectedAtOnce, 0, 632}[i%5]
+		counts.add(users)
+		total += users
+		if spread := slices.Max(counts) - slices.Min(counts); spread > connectedAtOnce/2 {
+			t.Fatalf("after %d users, the gateways have %v", total, counts)
+		}
+	}
+	for _, n := range counts {
+		total -= n
+	}
+	if total != 0 {
+		t.Errorf("%d users are at no gateway", total)
+	}
+}
+
 func TestHold_ExtrapolatesToMillion(t *testing.T) {
 	at := func(sockets int, cpu time.Duration) socketSnapshot {
 		h := socketSnapshot{sockets: sockets}

@@ -150,6 +150,7 @@ func (l *leader) connect(ctx context.Context, what string, from, to int) (connec
 			added := 0
 			for i := first; i < min(n, first+rampingWorkers); i++ {
 				orders[i].Connect = has(i, min(to, from+connectedAtOnce)) - has(i, from)
+				orders[i].Via = l.filled.add(orders[i].Connect)
 				added += orders[i].Connect
 			}
 			_, err := l.ask(ctx, func(i int) command { return orders[i] })
@@ -161,6 +162,19 @@ func (l *leader) connect(ctx context.Context, what string, from, to int) (connec
 		}
 	}
 	return connected, nil
+}
+
+// connectionCounts has the number of idle users at each address.
+type connectionCounts []int
+
+// add divides users between the two emptiest addresses, and returns their indexes. Their logins then share writes, the users
+// of a pair are on different gateways, and no gateway gets so far ahead that it moves clients.
+func (c connectionCounts) add(users int) (via [2]int) {
+	for i := range via {
+		via[i] = slices.Index(c, slices.Min(c))
+		c[via[i]] += (users + 1 - i) / 2
+	}
+	return via
 }
 
 func (l *leader) checkRampLimits(deadline time.Time) error {

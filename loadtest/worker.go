@@ -20,10 +20,11 @@ import (
 	"kith.example/loadtest/simclient"
 )
 
-// command is a request from the leader to a worker. Exactly one field is set.
+// command is a request from the leader to a worker. Exactly one field is set, except that Via goes with Connect.
 type command struct {
 	Share   *assignment   `json:",omitempty"` // always the first command
 	Connect int           `json:",omitempty"` // connect this many more idle users
+	Via     [2]int        `json:",omitzero"`  // the indexes of the nodes between which they alternate
 	Wait    time.Duration `json:",omitempty"` // wait, failing if a connection drops
 	Drive   time.Time     `json:",omitzero"`  // start the warm-up and measurement at this time
 	Probe   bool          `json:",omitempty"` // exchange messages among sampled idle users
@@ -40,7 +41,6 @@ type assignment struct {
 	First            int               // index of the worker's first user
 	Users            int               // paired users, connected immediately
 	Silent           int               // idle users, connected by Connect commands
-	AllSilent        int               // idle users of all workers
 	InFlight, Size   int
 	Rate             int
 	Hasty            bool
@@ -72,10 +72,8 @@ type commandResult struct {
 // A worker is a load process controlled by a leader.
 type worker struct {
 	*load
-	now       func() time.Time
-	waiting   []*simclient.User // idle users not yet connected
-	next      int               // the index of the first of them, among the idle users of all workers
-	allSilent int
+	now     func() time.Time
+	waiting []*simclient.User // idle users not yet connected
 }
 
 // Work runs this process as a worker of a distributed test. It reads commands from in until EOF and writes
@@ -101,7 +99,12 @@ func (w *worker) execute(ctx context.Context, o command) (done commandResult, er
 	case w.load == nil || o.Connect > len(w.waiting):
 		return done, errors.New("command refers to users that are not assigned to this worker")
 	case o.Connect > 0:
-		return done, w.connectMore(ctx, o.Connect)
+		people := w.waiting[:o.Connect]
+		w.waiting = w.waiting[o.Connect:]
+		nodes := w.server.nodes()
+		via := *nodes[o.Via[0]]
+		via.Others = []*Server{nodes[o.Via[1]]}
+		return done, w.pool.join(ctx, &via, people, func(int) {})
 	case !o.Drive.IsZero():
 		return w.driveFrom(ctx, o.Drive)
 	case o.Probe:
@@ -154,31 +157,9 @@ func (w *worker) begin(ctx context.Context, s *assignment) (err error) {
 	runtime.GOMAXPROCS(1) // It has one event loop, and shares the machine with the other workers.
 	debug.SetGCPercent(idleGCPercent)
 	if w.load, err = newLoad(nodes[0], p, 2); err == nil {
-		w.next = s.First
-		w.allSilent = s.AllSilent
 		w.createIdleUsers(s.Silent)
 	}
 	return err
-}
-
-// connectMore connects the next idle users. Each of n gateways gets 1/n of all users. Consecutive users alternate between
-// two of them, so that logins share writes, and the users of a pair are on different gateways.
-func (w *worker) connectMore(ctx context.Context, count int) error {
-	nodes := w.server.nodes()
-	for count > 0 {
-		turn := w.next * len(nodes) / w.allSilent
-		end := ((turn+1)*w.allSilent + len(nodes) - 1) / len(nodes)
-		n := min(count, end-w.next)
-		two := *nodes[(turn+w.next%2)%len(nodes)]
-		two.Others = []*Server{nodes[(turn+1-w.next%2)%len(nodes)]}
-		if err := w.pool.join(ctx, &two, w.waiting[:n], func(int) {}); err != nil {
-			return err
-		}
-		w.waiting = w.waiting[n:]
-		w.next += n
-		count -= n
-	}
-	return nil
 }
 
 // idleGCPercent is the GOGC of a worker with idle users, which allocates little once they are connected.
