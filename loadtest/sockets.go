@@ -167,8 +167,8 @@ func (l *leader) connect(ctx context.Context, what string, from, to int) (connec
 // connectionCounts has the number of idle users at each address.
 type connectionCounts []int
 
-// add divides users between the two emptiest addresses, and returns their indexes. Their logins then share writes, the users
-// of a pair are on different gateways, and no gateway gets so far ahead that it moves clients.
+// add assigns a batch of users to the two addresses with the fewest connections, and returns their indexes. Using two
+// puts the users of a pair on different gateways. Even counts keep the gateways from rebalancing during the run.
 func (c connectionCounts) add(users int) (via [2]int) {
 	for i := range via {
 		via[i] = slices.Index(c, slices.Min(c))

@@ -17,8 +17,8 @@ type Checksum struct {
 // MaxFeedBytes limits a feed's send queue. A gateway that falls further behind resumes from the Raft log.
 const MaxFeedBytes = 128 << 20
 
-// Heartbeat is the status that each node sends to its peers and gateways four times a second. Gateways
-// send one a second to each node, with only the fields that apply to them.
+// Heartbeat is the status that each node sends to its peers and gateways four times a second. A gateway
+// sends a heartbeat to each node once a second, and sets only the fields that apply to gateways.
 type Heartbeat struct {
 	ID       uint64 `json:"id"`
 	Name     string `json:"name"`

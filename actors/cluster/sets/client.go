@@ -70,7 +70,7 @@ func (c *client) PublishedRevision() uint64 { return c.revision.Load() }
 // CheckInterval is how often a client checks its feed and the leader.
 const CheckInterval = 100 * time.Millisecond
 
-// heartbeatInterval is how often a client reports to the nodes, which only keep its presence and their logs for it.
+// heartbeatInterval is how often a client sends a heartbeat to each node. It can be long, because no failover depends on it.
 const heartbeatInterval = time.Second
 
 // run keeps the client connected until ctx is done.
