@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"kith.example/loadtest/coordinator"
@@ -28,9 +29,21 @@ type Processes [][]string
 // measures the server.
 type leader struct {
 	*coordinator.Group
-	server *Server
-	plan   Plan
-	filled connectionCounts
+	server  *Server
+	plan    Plan
+	senders int // the number of workers, from the first, that send at Plan.Rate
+}
+
+// ratePerSender is the number of messages per second that one worker sends among its idle users.
+const ratePerSender = 5000
+
+// countSenders returns how many of n workers send a plan's messages. Among idle users, as few as possible do, because
+// waking a process costs more than a message.
+func (p Plan) countSenders(n int) int {
+	if p.Connections == 0 {
+		return n
+	}
+	return min(n, (p.Rate+ratePerSender-1)/ratePerSender)
 }
 
 // part splits total among n workers and returns the start of worker i's share.
@@ -40,6 +53,7 @@ func part(total, i, n int) int { return total * i / n }
 func (all Processes) start(ctx context.Context, s *Server, p Plan, endpoints []*Server) (*leader, error) {
 	shares := make([]*assignment, len(all))
 	n := len(all)
+	senders := p.countSenders(n)
 	codec, _ := p.Codec.(simclient.Centrifuge) // Distributed runs only support Kith.
 	for i := range shares {
 		one := &assignment{
@@ -55,8 +69,13 @@ func (all Processes) start(ctx context.Context, s *Server, p Plan, endpoints []*
 		one.First = 2*part(p.Users/2, i, n) + part(p.Connections, i, n)
 		one.Users = 2 * (part(p.Users/2, i+1, n) - part(p.Users/2, i, n))
 		one.Silent = part(p.Connections, i+1, n) - part(p.Connections, i, n)
-		one.Rate = part(p.Rate, i+1, n) - part(p.Rate, i, n)
-		for _, node := range endpoints {
+		if i < senders {
+			one.Rate = part(p.Rate, i+1, senders) - part(p.Rate, i, senders)
+		}
+		used := spanOf(i, senders, n, len(endpoints))
+		first := math.Floor(used.From)
+		one.Span = addressSpan{used.From - first, used.To - first}
+		for _, node := range endpoints[int(first):int(math.Ceil(used.To))] {
 			one.Nodes = append(one.Nodes, endpoint{node.Address, node.URL, node.TLS})
 		}
 		for user := one.First; user < one.First+one.Users+one.Silent; user++ {
@@ -72,7 +91,7 @@ func (all Processes) start(ctx context.Context, s *Server, p Plan, endpoints []*
 	if err != nil {
 		return nil, err
 	}
-	c := &leader{Group: t, server: s, plan: p, filled: make(connectionCounts, len(endpoints))}
+	c := &leader{Group: t, server: s, plan: p, senders: senders}
 	if _, err := c.ask(ctx, func(i int) command { return command{Share: shares[i]} }); err != nil {
 		c.Close()
 		return nil, err
@@ -135,6 +154,9 @@ func (l *leader) drive(ctx context.Context) (*Report, error) {
 		watched <- err
 	}()
 	parts, err := l.ask(ctx, func(i int) command {
+		if i >= l.senders {
+			return command{}
+		}
 		if l.plan.Rate == 0 {
 			return command{Drive: start}
 		}

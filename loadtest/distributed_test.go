@@ -100,22 +100,25 @@ func TestHold_ProbesOldestToNewest(t *testing.T) {
 	}
 }
 
-func TestConnectionCounts_StayEven(t *testing.T) {
-	counts := make(connectionCounts, 20)
-	total := 0
-	for i := range 500 {
-		users := []int{connectedAtOnce, 315, connectedAtOnce, 0, 632}[i%5]
-		counts.add(users)
-		total += users
-		if spread := slices.Max(counts) - slices.Min(counts); spread > connectedAtOnce/2 {
-			t.Fatalf("after %d users, the gateways have %v", total, counts)
+func TestHold_OneWorkerSendsAndTheOthersProbe(t *testing.T) {
+	p := Plan{Kind: "sockets", Connections: 100, Rate: 1, Duration: time.Millisecond, Codec: codecs["protobuf"]}
+	r, err := twoProcesses.Hold(t.Context(), newFakeServer(codecs["protobuf"]).listen(t), p)
+	if err != nil || r.Delivered <= 2*probedPairs || r.Delivered >= 4*probedPairs {
+		t.Errorf("the report is %+v, %v; want the probes of one worker, and a few messages more", r, err)
+	}
+}
+
+func TestSpans_FillAddressesEvenly(t *testing.T) {
+	for _, test := range []struct{ senders, workers, addresses int }{{1, 53, 56}, {0, 19, 20}, {1, 1, 7}, {2, 9, 3}, {0, 2, 64}} {
+		counts := make([]int, test.addresses)
+		for n := range MaxConnections {
+			for worker := range test.workers {
+				counts[spanOf(worker, test.senders, test.workers, test.addresses).addressOf(n)]++
+			}
+			if spread := slices.Max(counts) - slices.Min(counts); spread > 30 {
+				t.Fatalf("%+v: after %d users each, the addresses have %v", test, n, counts)
+			}
 		}
-	}
-	for _, n := range counts {
-		total -= n
-	}
-	if total != 0 {
-		t.Errorf("%d users are at no gateway", total)
 	}
 }
 

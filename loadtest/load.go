@@ -416,17 +416,19 @@ func (l *load) measure(ctx context.Context, warm func()) (before, after snapshot
 // ShowEvery is how often the progress is updated.
 const ShowEvery = 200 * time.Millisecond
 
-// wait blocks for d or until the load fails, calling shown periodically.
+// wait blocks for d or until the load fails, calling shown periodically unless it is nil.
 func (l *load) wait(ctx context.Context, d time.Duration, shown func()) error {
 	over := time.NewTimer(d)
 	defer over.Stop()
-	tick := time.NewTicker(ShowEvery)
-	defer tick.Stop()
+	var ticks <-chan time.Time
+	if shown != nil {
+		ticks = time.Tick(ShowEvery)
+	}
 	for {
 		select {
 		case <-over.C:
 			return nil
-		case <-tick.C:
+		case <-ticks:
 			shown()
 		case err := <-l.pool.failed:
 			return err

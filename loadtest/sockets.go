@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"kith.example/actors/cluster/health"
 	"kith.example/gateway/adminapi"
 	"kith.example/loadtest/exit"
@@ -22,8 +24,9 @@ const (
 	// minSocketsToProject is the minimum number of sockets per node for extrapolation. Below it, memory growth
 	// is mostly noise.
 	minSocketsToProject = 5000
-	// connectedAtOnce is the number of users that a worker connects per command.
-	connectedAtOnce = 1000
+	// connectedAtOnce is the number of users that a worker connects per command. It is small enough that
+	// the gateways stay evenly filled, and so do not rebalance.
+	connectedAtOnce = 500
 	// rampingWorkers is the number of workers that connect users at the same time.
 	rampingWorkers = 2
 	// rampTimeout limits each part of the ramp-up.
@@ -52,16 +55,13 @@ func (s socketSnapshot) idleCores() float64 {
 
 // Hold runs the Idle workload across several processes, against one server, several nodes that share its
 // address, or gateways. It also measures kernel memory and, for Plan.Duration, idle CPU. Finally, a sample of users
-// exchanges messages to verify that the sockets still work: one each, or at Plan.Rate if it is set.
+// exchanges messages to verify that the sockets still work. Before that, another sample sends at Plan.Rate, if it is set.
 func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Connections < firstPart*len(all) {
 		return nil, exit.Errorf(exit.Usage, "%d connections are too few for %d processes", p.Connections, len(all))
 	}
 	if err := all.fit(p.Connections); err != nil {
 		return nil, err
-	}
-	if p.Rate > 0 && p.Rate < len(all) {
-		return nil, exit.Errorf(exit.Usage, "--rate must be at least 1 for each of the %d processes", len(all))
 	}
 	p.Size = oracle.MinTextBytes
 	p.InFlight = probeInFlight
@@ -111,6 +111,9 @@ func (l *leader) exchange(ctx context.Context, idle *Report) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	if _, err := l.ask(ctx, func(i int) command { return command{Probe: i >= l.senders} }); err != nil {
+		return nil, err
+	}
 	r.Parameters = idle.Parameters
 	r.BytesPerConnection = idle.BytesPerConnection
 	r.CPUPerLogin = idle.CPUPerLogin
@@ -150,7 +153,6 @@ func (l *leader) connect(ctx context.Context, what string, from, to int) (connec
 			added := 0
 			for i := first; i < min(n, first+rampingWorkers); i++ {
 				orders[i].Connect = has(i, min(to, from+connectedAtOnce)) - has(i, from)
-				orders[i].Via = l.filled.add(orders[i].Connect)
 				added += orders[i].Connect
 			}
 			_, err := l.ask(ctx, func(i int) command { return orders[i] })
@@ -162,19 +164,6 @@ func (l *leader) connect(ctx context.Context, what string, from, to int) (connec
 		}
 	}
 	return connected, nil
-}
-
-// connectionCounts has the number of idle users at each address.
-type connectionCounts []int
-
-// add assigns a batch of users to the two addresses with the fewest connections, and returns their indexes. Using two
-// puts the users of a pair on different gateways. Even counts keep the gateways from rebalancing during the run.
-func (c connectionCounts) add(users int) (via [2]int) {
-	for i := range via {
-		via[i] = slices.Index(c, slices.Min(c))
-		c[via[i]] += (users + 1 - i) / 2
-	}
-	return via
 }
 
 func (l *leader) checkRampLimits(deadline time.Time) error {
@@ -228,14 +217,15 @@ func (l *leader) connectAndMeasure(ctx context.Context, phase string, from, to i
 }
 
 // stay holds the connections open for d and returns the server's usage.
-func (l *leader) stay(ctx context.Context, what string, d time.Duration) (snapshot, error) {
-	shown := l.plan.Progress.Running(what, d, nil)
-	for end := time.Now().Add(d); time.Now().Before(end); shown() {
-		if err := l.broadcast(ctx, command{Wait: min(time.Second, time.Until(end))}); err != nil {
-			return snapshot{}, err
-		}
-	}
-	return l.snapshotAt(ctx, what, time.Time{})
+func (l *leader) stay(ctx context.Context, what string, d time.Duration) (m snapshot, _ error) {
+	work, ctx := errgroup.WithContext(ctx)
+	work.Go(func() error { return l.broadcast(ctx, command{Wait: d}) })
+	work.Go(func() (err error) {
+		m, err = l.snapshotAt(ctx, what, time.Now().Add(d))
+		return err
+	})
+	err := work.Wait()
+	return m, err
 }
 
 // countSessions adds the session counts that the nodes or gateways report.

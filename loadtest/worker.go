@@ -20,11 +20,10 @@ import (
 	"kith.example/loadtest/simclient"
 )
 
-// command is a request from the leader to a worker. Exactly one field is set, except that Via goes with Connect.
+// command is a request from the leader to a worker. At most one field is set.
 type command struct {
 	Share   *assignment   `json:",omitempty"` // always the first command
 	Connect int           `json:",omitempty"` // connect this many more idle users
-	Via     [2]int        `json:",omitzero"`  // the indexes of the nodes between which they alternate
 	Wait    time.Duration `json:",omitempty"` // wait, failing if a connection drops
 	Drive   time.Time     `json:",omitzero"`  // start the warm-up and measurement at this time
 	Probe   bool          `json:",omitempty"` // exchange messages among sampled idle users
@@ -41,6 +40,7 @@ type assignment struct {
 	First            int               // index of the worker's first user
 	Users            int               // paired users, connected immediately
 	Silent           int               // idle users, connected by Connect commands
+	Span             addressSpan       // of Nodes, for the idle users
 	InFlight, Size   int
 	Rate             int
 	Hasty            bool
@@ -72,8 +72,10 @@ type commandResult struct {
 // A worker is a load process controlled by a leader.
 type worker struct {
 	*load
-	now     func() time.Time
-	waiting []*simclient.User // idle users not yet connected
+	now       func() time.Time
+	span      addressSpan
+	idle      []*simclient.User
+	connected int // the number of idle users, from the first, who are connected
 }
 
 // Work runs this process as a worker of a distributed test. It reads commands from in until EOF and writes
@@ -96,15 +98,10 @@ func (w *worker) execute(ctx context.Context, o command) (done commandResult, er
 	switch {
 	case o.Share != nil:
 		return done, w.begin(ctx, o.Share)
-	case w.load == nil || o.Connect > len(w.waiting):
+	case w.load == nil || o.Connect > len(w.idle)-w.connected:
 		return done, errors.New("command refers to users that are not assigned to this worker")
 	case o.Connect > 0:
-		people := w.waiting[:o.Connect]
-		w.waiting = w.waiting[o.Connect:]
-		nodes := w.server.nodes()
-		via := *nodes[o.Via[0]]
-		via.Others = []*Server{nodes[o.Via[1]]}
-		return done, w.pool.join(ctx, &via, people, func(int) {})
+		return done, w.connectMore(ctx, o.Connect)
 	case !o.Drive.IsZero():
 		return w.driveFrom(ctx, o.Drive)
 	case o.Probe:
@@ -122,7 +119,21 @@ func (w *worker) execute(ctx context.Context, o command) (done commandResult, er
 	case o.Read:
 		return done, w.readBack(ctx)
 	}
-	return done, w.wait(ctx, o.Wait, func() {})
+	return done, w.wait(ctx, o.Wait, nil)
+}
+
+// connectMore connects the next idle users.
+func (w *worker) connectMore(ctx context.Context, users int) error {
+	nodes := w.server.nodes()
+	each := make([]*Server, users)
+	for i := range each {
+		each[i] = nodes[w.span.addressOf(w.connected+i)]
+	}
+	via := *each[0]
+	via.Others = each[1:]
+	people := w.idle[w.connected:][:users]
+	w.connected += users
+	return w.pool.join(ctx, &via, people, func(int) {})
 }
 
 func (w *worker) begin(ctx context.Context, s *assignment) (err error) {
@@ -154,10 +165,13 @@ func (w *worker) begin(ctx context.Context, s *assignment) (err error) {
 	if err := CheckConnectionLimit(s.Silent); err != nil {
 		return err
 	}
-	runtime.GOMAXPROCS(1) // It has one event loop, and shares the machine with the other workers.
-	debug.SetGCPercent(idleGCPercent)
+	if s.Rate == 0 {
+		runtime.GOMAXPROCS(1) // It has one event loop, and shares the machine with the other workers.
+		debug.SetGCPercent(idleGCPercent)
+	}
+	w.span = s.Span
 	if w.load, err = newLoad(nodes[0], p, 2); err == nil {
-		w.createIdleUsers(s.Silent)
+		w.createIdleUsers(s.Silent, max(probedPairs, s.Rate))
 	}
 	return err
 }
@@ -169,16 +183,16 @@ const idleGCPercent = 30
 // their conversations use server memory.
 const probedPairs = 16
 
-// createIdleUsers creates the idle users, spacing the probe pairs evenly across the connection order.
-func (w *worker) createIdleUsers(users int) {
+// createIdleUsers creates the idle users. It spaces up to the given number of pairs evenly across the connection order.
+func (w *worker) createIdleUsers(users, pairs int) {
 	silent := *w.rules
 	silent.Senders = 0
 	for i := 0; i < users; i++ {
 		first := w.plan.firstUser + i
-		if i+1 == users || i < len(w.all)*(users-2)/(probedPairs-1) {
+		if i+1 == users || i < len(w.all)*(users-2)/(pairs-1) {
 			alone := simclient.NewConversation(&silent, first, []string{UserName(first)}).Users[0]
 			alone.Script = []simclient.Step{w.connect()}
-			w.waiting = append(w.waiting, alone)
+			w.idle = append(w.idle, alone)
 			continue
 		}
 		pair := simclient.NewConversation(w.rules, first, []string{UserName(first), UserName(first + 1)})
@@ -186,7 +200,7 @@ func (w *worker) createIdleUsers(users int) {
 			p.Script = []simclient.Step{w.connect(), openDirect}
 		}
 		w.all = append(w.all, pair)
-		w.waiting = append(w.waiting, pair.Users...)
+		w.idle = append(w.idle, pair.Users...)
 		i++
 	}
 }
@@ -208,7 +222,7 @@ func (w *worker) probe(ctx context.Context) error {
 
 // driveFrom waits until start, then runs the warm-up and the measurement.
 func (w *worker) driveFrom(ctx context.Context, start time.Time) (done commandResult, err error) {
-	if err := w.wait(ctx, start.Sub(w.now()), func() {}); err != nil {
+	if err := w.wait(ctx, start.Sub(w.now()), nil); err != nil {
 		return done, err
 	}
 	late := w.now().Sub(start)
@@ -246,7 +260,8 @@ func sourcesOf(worker int, address string) func(context.Context, string) (net.Co
 	var dialed atomic.Uint32
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		from := &net.TCPAddr{IP: net.IPv4(127, 1, byte(worker), byte(1+dialed.Add(1)%sources))}
-		d := net.Dialer{Timeout: dialTimeout, LocalAddr: from, Control: func(_, _ string, c syscall.RawConn) (err error) {
+		// The server's pings make TCP keepalives unnecessary.
+		d := net.Dialer{Timeout: dialTimeout, KeepAlive: -1, LocalAddr: from, Control: func(_, _ string, c syscall.RawConn) (err error) {
 			if closed := c.Control(func(fd uintptr) { err = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_IP, bindNoPort, 1) }); closed != nil {
 				return fmt.Errorf("choose a local address: %w", closed)
 			}
