@@ -74,8 +74,8 @@ var imports = map[string]string{
 	// The encrypting client uses only the public API.
 	e2eeClient: kernel + "gateway/client gateway/wire " + e2eeClient,
 	// The host reaches the disk, and gateways reach the host, only through interfaces.
-	"actors/host": kernel + "actors/tenancy",
-	"gateway":     kernel + "gateway actors/invoke actors/tenancy actors/phonenumber storage/keyfile storage/keyring",
+	"actors/host": kernel + "actors/tenancy storage/tick",
+	"gateway":     kernel + "gateway actors/invoke actors/tenancy actors/phonenumber storage/keyfile storage/keyring storage/tick",
 }
 
 // isTestHelper reports whether a package exists only for tests, such as test/sim or servertest.

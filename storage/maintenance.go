@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"kith.example/storage/tick"
 )
 
 // maintenanceInterval is how often the background workers run. It is short because a disk that writes 500
@@ -16,13 +18,11 @@ const maintenanceInterval = time.Second
 // commit forever without an error. It never touches the disk or Pebble, so it cannot be blocked by the
 // same stall.
 func (d *DB) monitor() {
-	clock := time.NewTicker(maintenanceInterval)
-	defer clock.Stop()
 	for {
 		select {
 		case <-d.stop:
 			return
-		case <-clock.C:
+		case <-tick.After(maintenanceInterval):
 			d.checkCommit(time.Since(d.opened))
 		}
 	}
@@ -53,13 +53,11 @@ func (d *DB) maintain() {
 			d.log.Error("failed to close snapshot", "err", err)
 		}
 	}()
-	clock := time.NewTicker(maintenanceInterval)
-	defer clock.Stop()
 	for {
 		select {
 		case <-d.stop:
 			return
-		case <-clock.C:
+		case <-tick.After(maintenanceInterval):
 			d.measureDisk()
 			d.updateReserve()
 			d.pacer.poll()
@@ -75,15 +73,13 @@ func (d *DB) maintain() {
 // recordLogLength writes the newest WAL's durable length to the identity file once a second, so that Open
 // can detect truncation. A failure is not fatal, because the previously recorded length remains valid.
 func (d *DB) recordLogLength() {
-	clock := time.NewTicker(maintenanceInterval)
-	defer clock.Stop()
 	for failing := false; ; {
 		select {
 		case <-d.stop:
 			return
 		case <-d.faulted:
 			return
-		case <-clock.C:
+		case <-tick.After(maintenanceInterval):
 			err := d.files.writeIfDirty()
 			if err != nil && !failing {
 				d.log.Error("failed to record the write-ahead log's length; retrying every second", "err", err)

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith.example/actors/entity"
+	"kith.example/storage/tick"
 )
 
 // A Host is a Core in production: protoactor-go schedules the entities, one goroutine
@@ -130,12 +131,12 @@ func (h *Host) Stop(ctx context.Context) error {
 	if h.ownsReader {
 		h.reader.Drain()
 	}
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
+	poll := time.NewTicker(5 * time.Millisecond)
+	defer poll.Stop()
 	var err error
 	for !h.Idle() && err == nil {
 		select {
-		case <-tick.C:
+		case <-poll.C:
 		case <-ctx.Done():
 			err = fmt.Errorf("calls still in flight: %w", ctx.Err())
 		}
@@ -209,13 +210,11 @@ func (h *Host) Tick() {
 }
 
 func (h *Host) tick(ctx context.Context) {
-	tick := time.NewTicker(tickInterval)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-tick.After(tickInterval):
 			h.Tick()
 		}
 	}

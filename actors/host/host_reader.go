@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"kith.example/actors/entity"
+	"kith.example/storage/tick"
 )
 
 // A Reader runs a Replica in production, with a worker pool for queries and a goroutine for indexing.
@@ -100,7 +101,7 @@ func (r *Reader) index(ctx context.Context) {
 		more := (r.IndexPaused == nil || !r.IndexPaused()) && r.IndexSome()
 		rest = indexIdleFactor * time.Since(began)
 		if !more {
-			rest = max(rest, indexInterval)
+			rest = max(rest, tick.Delay(indexInterval))
 		}
 	}
 }

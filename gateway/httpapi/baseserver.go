@@ -36,7 +36,7 @@ func settings(read, idle, write time.Duration) *fasthttp.Server {
 		NoDefaultContentType:         true,
 		NoDefaultServerHeader:        true,
 		SecureErrorLogMessage:        true,
-		MaxIdleWorkerDuration:        time.Second, // The pool's cleaner sleeps this long, and keeps a stopped server in memory meanwhile.
+		MaxIdleWorkerDuration:        5 * time.Second, // The pool's cleaner wakes this often, and keeps a stopped server in memory meanwhile.
 		Logger:                       discardLogger{},
 	}
 }

@@ -53,6 +53,7 @@ type cardTracker struct {
 	next   atomic.Int64  // earliest start of the next round, in Unix milliseconds
 
 	mu       sync.Mutex // guards the fields below and all viewers; held for under 0.1 ms
+	added    notifier   // of the first subscription
 	viewers  map[userKey]*viewer
 	of       map[userKey][]*cardSubscription // keyed by the card's owner
 	changed  map[userKey]struct{}            // users whose log or presence changed since the last round
@@ -147,7 +148,9 @@ func (t *cardTracker) add(w pendingSubscribe, user string, via uint64) (*viewer,
 		t.viewers[me] = by
 		by.follows[person.number] = f
 		t.of[person] = append(t.of[person], f)
-		t.count.Add(1)
+		if t.count.Add(1) == 1 {
+			t.added.notify()
+		}
 	}
 	if via != 0 {
 		f.via = via

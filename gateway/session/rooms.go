@@ -19,6 +19,7 @@ type rooms struct {
 	changed map[entity.Ref]*room        // rooms whose occupancy changed since the last round
 	next    time.Time                   // earliest start of the next round
 	moved   func(entity.PresenceChange) // notifies the other nodes; nil outside a cluster
+	added   notifier                    // of the first room
 }
 
 type room struct {
@@ -95,6 +96,9 @@ func (all *rooms) seat(ref entity.Ref, number uint64, user string) *occupant {
 		}
 		r = &room{byNumber: map[uint64]*occupant{}}
 		all.of[ref] = r
+		if len(all.of) == 1 {
+			all.added.notify()
+		}
 	}
 	o := r.byNumber[number]
 	if o == nil {

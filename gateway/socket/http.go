@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/panjf2000/gnet/v2"
+	"github.com/panjf2000/gnet/v2/pkg/pool/goroutine"
 	"golang.org/x/sys/unix"
 
 	"kith.example/gateway/ratelimit"
@@ -232,12 +233,18 @@ func (c *conn) handOffHTTP(protocols Protocols, clear []byte) (open bool) {
 // Upgradable reports whether the listener that accepted the connection allows WebSockets.
 func (g *httpConn) Upgradable() bool { return g.protocols&WebSocket != 0 }
 
+// gnet's goroutine pool wakes the process twice a second, and only Enroll uses it. It stays stopped until the first Upgrade.
+func init() { goroutine.DefaultWorkerPool.Release() }
+
+var startWorkerPool = sync.OnceFunc(goroutine.DefaultWorkerPool.Reboot)
+
 // Upgrade moves the connection to an event loop, which handles request as a WebSocket handshake. It blocks
 // until the loop has registered the connection, so that a connection limit applies at all times.
 // Afterward, the caller may only call Close.
 func (g *httpConn) Upgrade(request []byte) error {
 	loops := *g.server.loops.Load()
 	l := slices.MinFunc(loops, func(a, b *loop) int { return cmp.Compare(a.count.Load(), b.count.Load()) })
+	startWorkerPool()
 	registered, err := l.gnet.Enroll(gnet.NewContext(context.Background(), &upgradeHandoff{g, request}), g.tcp)
 	if err != nil {
 		return err

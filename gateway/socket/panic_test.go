@@ -114,7 +114,7 @@ func (fx *fixture) runClients(ref entity.Ref) {
 	fx.turns <- func() { close(published) }
 	<-published
 	fx.shift.Add(int64(11 * time.Second)) // Eve is reported as offline.
-	fx.server.OnTick()
+	fx.server.tickHub()
 	fx.server.tickLoops()
 	waitFor(fx.t, "idle event loops", func() bool {
 		return !slices.ContainsFunc(*fx.server.loops.Load(), func(l *loop) bool { return l.ticked.Load() || l.checking.Load() || l.hasOutput() || l.woken.Load() })

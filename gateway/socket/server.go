@@ -36,7 +36,6 @@ type Server struct {
 	unauthenticatedBytes atomic.Int64 // bytes buffered for unauthenticated connections
 
 	originWarnings rate.Sometimes
-	loopTicks      rate.Sometimes
 
 	started  chan struct{} // closed once the server listens
 	starting sync.Once
@@ -66,7 +65,6 @@ func New(cfg Config) (*Server, error) {
 		cfg: cfg, metrics: newMetrics(cfg.Metrics), addresses: ratelimit.NewAddresses(cfg.MaxPerAddress),
 		started: make(chan struct{}), protocols: map[netip.AddrPort]Protocols{},
 		originWarnings: rate.Sometimes{Interval: originWarningInterval},
-		loopTicks:      rate.Sometimes{Interval: loopTick},
 		// Leave half of the cores for connected clients.
 		handshakeSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
@@ -86,6 +84,11 @@ func New(cfg Config) (*Server, error) {
 // engine stops unexpectedly, as gnet does when it runs out of file descriptors. The process must exit
 // after an error.
 func (s *Server) Run() error {
+	stopped := make(chan struct{})
+	var ticker sync.WaitGroup
+	ticker.Go(func() { s.runTicks(stopped) })
+	defer ticker.Wait()
+	defer close(stopped)
 	addrs, err := s.reserve()
 	if err == nil {
 		err = s.runEngine(addrs,
@@ -218,45 +221,14 @@ func (s *Server) Drain(ctx context.Context) error {
 	return nil
 }
 
-const (
-	// hubTick is how late the hub's periodic work can be.
-	hubTick = 250 * time.Millisecond
-	// loopTick is how often the loops send pings and check deadlines. Waking a loop costs as much as 50 pings, because the Go
-	// runtime polls its thread for the next 10 ms.
-	loopTick = time.Second
-	// fastTick is how often full sockets are retried, and how often a drain disconnects some clients.
-	fastTick = 25 * time.Millisecond
-)
-
-// OnTick implements gnet.EventHandler. It runs outside the event loops, so it only wakes them and runs the
-// hub's periodic work. The first tick marks the server as started, because the engine is not fully
-// initialized in OnBoot.
+// OnTick implements gnet.EventHandler. Its first call marks the server as started, because the engine is not fully
+// initialized in OnBoot. The periodic work is in runTicks, which unlike gnet's ticker can be woken early.
 func (s *Server) OnTick() (time.Duration, gnet.Action) {
 	s.starting.Do(s.start)
 	if s.stopping.Load() {
 		return fastTick, gnet.Shutdown
 	}
-	if !s.draining.Load() { // Drain ticks the loops itself.
-		s.loopTicks.Do(s.tickLoops)
-	}
-	if s.tickHub() {
-		return fastTick, gnet.None
-	}
-	return hubTick, gnet.None
-}
-
-func (s *Server) tickLoops() {
-	for _, l := range *s.loops.Load() {
-		if l.count.Load() > 0 {
-			l.ticked.Store(true)
-			l.wake()
-		}
-	}
-}
-
-func (s *Server) tickHub() (more bool) {
-	defer s.recoverPanic()
-	return s.cfg.Hub.Tick(s.cfg.Now())
+	return time.Hour, gnet.None
 }
 
 // recoverPanic logs a panic that is not tied to a connection. It must be deferred.

@@ -8,6 +8,7 @@ import (
 	"kith.example/actors/entity"
 	"kith.example/internal/datadir"
 	"kith.example/internal/workgroup"
+	"kith.example/storage/tick"
 )
 
 // The host deletes a deleted tenant's rows and index entries. This file does the rest on each node: the
@@ -16,7 +17,7 @@ import (
 
 const (
 	// deletionPoll is how often a node looks for newly deleted tenants.
-	deletionPoll = 500 * time.Millisecond
+	deletionPoll = time.Second
 	// deletionRetry is the delay before a failed cleanup is retried. A successful one is also repeated once
 	// after this delay, because a peer may still have been sending a file.
 	deletionRetry = time.Minute
@@ -27,7 +28,7 @@ const (
 // CleanUpTenants runs until the node stops. It cleans up at startup, after each deletion, and hourly.
 func (l *List) CleanUpTenants(draining workgroup.Draining, deleteFiles func(isDeleted func(entity.Tenant) bool) error) {
 	var version uint64
-	for due := time.Now(); draining.Err() == nil; draining.Sleep(deletionPoll) {
+	for due := time.Now(); draining.Err() == nil; draining.Sleep(tick.Delay(deletionPoll)) {
 		deleted := l.node.Deletions()
 		changed := deleted.Version != version
 		version = deleted.Version

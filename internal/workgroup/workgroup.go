@@ -11,6 +11,8 @@ import (
 	"runtime/debug"
 	"sync"
 	"time"
+
+	"kith.example/storage/tick"
 )
 
 // ErrPanicked is returned by Try when its function panics.
@@ -117,13 +119,13 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Every calls work repeatedly until stop is closed. It waits for interval before each call.
+// Every calls work repeatedly until stop is closed. It waits for tick.Delay(interval) before each call.
 func Every(stop <-chan struct{}, interval time.Duration, work func()) {
 	for {
 		select {
 		case <-stop:
 			return
-		case <-time.After(interval):
+		case <-tick.After(interval):
 			work()
 		}
 	}

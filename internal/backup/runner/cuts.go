@@ -9,6 +9,7 @@ import (
 	"kith.example/actors/cluster/health"
 	"kith.example/internal/backup"
 	"kith.example/internal/workgroup"
+	"kith.example/storage/tick"
 )
 
 const (
@@ -27,7 +28,7 @@ func (r *Runner) runCuts() {
 	ctx, cancel := r.Draining.Context()
 	defer cancel()
 	var last backup.Cut
-	for failures := 0; workgroup.Sleep(ctx, cutInterval); {
+	for failures := 0; workgroup.Sleep(ctx, tick.Delay(cutInterval)); {
 		s := r.activeShipper()
 		if s == nil || !r.node.Sharded() || !r.runsBackupSchedule() {
 			r.log.cutAt.Store(nil)

@@ -14,6 +14,7 @@ import (
 	"kith.example/internal/datadir"
 	"kith.example/internal/workgroup"
 	"kith.example/storage/objects"
+	"kith.example/storage/tick"
 )
 
 // Continuous backup is on if a destination or a schedule is configured, or a backup exists. Every node then records its commits
@@ -164,11 +165,19 @@ func (r *Runner) activeShipper() *backup.Shipper {
 	return r.log.shipper.Load()
 }
 
+// shippingDelay returns the pause between two rounds of runCommitShipping.
+func (r *Runner) shippingDelay() time.Duration {
+	if r.log.shipper.Load() == nil {
+		return tick.Delay(time.Second)
+	}
+	return tick.Delay(shipInterval / 4)
+}
+
 func (r *Runner) runCommitShipping() {
 	ctx, cancel := r.Draining.Context()
 	defer cancel()
 	var leadsSince, checkedAt time.Time
-	for ; ctx.Err() == nil; workgroup.Sleep(ctx, shipInterval/4) {
+	for ; ctx.Err() == nil; workgroup.Sleep(ctx, r.shippingDelay()) {
 		s := r.log.shipper.Load()
 		if s == nil {
 			continue

@@ -9,6 +9,7 @@ import (
 	"kith.example/internal/backup"
 	"kith.example/internal/datadir"
 	"kith.example/internal/workgroup"
+	"kith.example/storage/tick"
 )
 
 const (
@@ -31,7 +32,7 @@ func (r *Runner) RunSchedule() {
 	ctx, cancel := r.Draining.Context()
 	defer cancel()
 	var retryAt, retentionAt time.Time
-	for retry := minBackupRetry; ctx.Err() == nil; workgroup.Sleep(ctx, backupPollInterval) {
+	for retry := minBackupRetry; ctx.Err() == nil; workgroup.Sleep(ctx, tick.Delay(backupPollInterval)) {
 		if time.Now().After(retentionAt) {
 			r.applyRetention(ctx)
 			retentionAt = time.Now().Add(retentionInterval)

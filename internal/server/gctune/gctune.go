@@ -82,6 +82,7 @@ func Run(stop <-chan struct{}) {
 	tick := time.NewTicker(idleCheckInterval)
 	defer tick.Stop()
 	samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}}
+	percent := 0
 	for c := (memoryReleaser{}); ; {
 		select {
 		case <-stop:
@@ -91,8 +92,10 @@ func Run(stop <-chan struct{}) {
 		metrics.Read(samples)
 		allocated := samples[0].Value.Uint64()
 		live := samples[1].Value.Uint64()
-		if os.Getenv("GOGC") == "" {
-			debug.SetGCPercent(gcPercentFor(float64(live), float64(allocated-c.allocated)/idleCheckInterval.Seconds()))
+		wanted := gcPercentFor(float64(live), float64(allocated-c.allocated)/idleCheckInterval.Seconds())
+		if wanted != percent && os.Getenv("GOGC") == "" { // SetGCPercent stops the world.
+			percent = wanted
+			debug.SetGCPercent(percent)
 		}
 		if c.observe(allocated) {
 			debug.FreeOSMemory()

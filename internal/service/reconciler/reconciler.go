@@ -20,11 +20,12 @@ import (
 	"kith.example/actors/tenancy"
 	"kith.example/internal/outbound"
 	"kith.example/internal/payment"
+	"kith.example/storage/tick"
 )
 
 const (
-	// tick is how often the reconciler checks whether it has become the leader, or a tenant has changed.
-	tick = time.Second
+	// pollInterval is how often the reconciler checks whether it has become the leader, or a tenant has changed.
+	pollInterval = time.Second
 	// refundInterval is how often it looks for refunds that are due.
 	refundInterval = time.Minute
 	// accountInterval is how often it looks for accounts that are due, and so how soon it retries a failed one.
@@ -70,8 +71,6 @@ func (r *Reconciler) Run(ctx context.Context) {
 	if r.Rehearsal {
 		return
 	}
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
 	var refundsAt, accountsAt time.Time
 	var version uint64
 	swept := map[seller]tenantState{}
@@ -93,7 +92,7 @@ func (r *Reconciler) Run(ctx context.Context) {
 		}
 		select {
 		case <-ctx.Done():
-		case <-ticker.C:
+		case <-tick.After(pollInterval):
 		}
 	}
 }
