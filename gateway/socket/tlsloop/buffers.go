@@ -4,10 +4,13 @@ import (
 	"bytes"
 	"crypto/tls"
 	"reflect"
+	"sync"
 )
 
-// keptBufferBytes is the largest read buffer that an idle connection keeps. It fits a short record, such as a pong.
-const keptBufferBytes = 1 << 10
+// A readBuffer is lent to a connection while it reads. It fits a short record, such as a pong or a text message.
+type readBuffer [1 << 10]byte
+
+var readBuffers = sync.Pool{New: func() any { return new(readBuffer) }}
 
 // The indexes of the fields in which a tls.Conn keeps what it has read. Each buffer stays as large as its largest message,
 // which is 1.5 KiB for a ClientHello and up to 16 KiB for data, and package tls has no way to release it.
@@ -31,16 +34,32 @@ func fieldOf[T any](c *tls.Conn, index []int) *T {
 	return (*T)(field.Addr().UnsafePointer())
 }
 
-// releaseBuffers frees the read buffers that are empty and large. No Read may be in progress.
+// borrowBuffer gives the connection a read buffer if it has none. No Read may be in progress.
+func (c *Conn) borrowBuffer() {
+	if raw := fieldOf[bytes.Buffer](c.Conn, rawInputField); raw != nil && raw.Cap() == 0 {
+		c.borrowed = readBuffers.Get().(*readBuffer)
+		*raw = *bytes.NewBuffer(c.borrowed[:0])
+	}
+}
+
+// releaseBuffers frees the read buffers that are empty. No Read may be in progress.
 func (c *Conn) releaseBuffers() {
 	input := fieldOf[bytes.Reader](c.Conn, inputField)
 	if input == nil || input.Len() > 0 {
 		return
 	}
 	input.Reset(nil) // It points into rawInput.
-	for _, index := range [...][]int{rawInputField, handField} {
-		if b := fieldOf[bytes.Buffer](c.Conn, index); b != nil && b.Len() == 0 && b.Cap() > keptBufferBytes {
-			*b = bytes.Buffer{}
-		}
+	releaseIfEmpty(fieldOf[bytes.Buffer](c.Conn, handField))
+	if releaseIfEmpty(fieldOf[bytes.Buffer](c.Conn, rawInputField)) && c.borrowed != nil {
+		readBuffers.Put(c.borrowed)
+		c.borrowed = nil
 	}
+}
+
+func releaseIfEmpty(b *bytes.Buffer) (released bool) {
+	if b == nil || b.Len() > 0 {
+		return false
+	}
+	*b = bytes.Buffer{}
+	return true
 }

@@ -24,6 +24,11 @@ func (c bufferConn) Read(b []byte) (int, error) {
 
 // This test fails if package tls renames its buffers.
 func TestAppend_ReleasesOnlyEmptyBuffers(t *testing.T) {
+	t.Run("short record", func(t *testing.T) { checkReleasesBuffers(t, []byte("pong")) })
+	t.Run("long records", func(t *testing.T) { checkReleasesBuffers(t, bytes.Repeat([]byte("0123456789"), 5000)) })
+}
+
+func checkReleasesBuffers(t *testing.T, want []byte) {
 	here, there := net.Pipe()
 	defer here.Close()
 	link := &PrefixConn{Conn: there}
@@ -31,12 +36,11 @@ func TestAppend_ReleasesOnlyEmptyBuffers(t *testing.T) {
 	var sent, arrived bytes.Buffer
 	link.Conn = bufferConn{there, &sent}
 	server.SetTransport(bufferConn{here, &arrived}, nil)
-	want := bytes.Repeat([]byte("0123456789"), 5000)
 	if _, err := client.Write(want); err != nil {
 		t.Fatal(err)
 	}
 
-	var got []byte
+	got, _ := server.Append(nil) // Releases the buffers of the handshake.
 	for sent.Len() > 0 {
 		arrived.Write(sent.Next(700)) // Records arrive in parts.
 		var err error
@@ -51,8 +55,19 @@ func TestAppend_ReleasesOnlyEmptyBuffers(t *testing.T) {
 		t.Errorf("read %d bytes, want the %d that were sent", len(got), len(want))
 	}
 	for _, index := range [][]int{rawInputField, handField} {
-		if size := fieldOf[bytes.Buffer](server.Conn, index).Cap(); size > keptBufferBytes {
+		if size := fieldOf[bytes.Buffer](server.Conn, index).Cap(); size > 0 {
 			t.Errorf("field %v keeps %d bytes", index, size)
 		}
+	}
+}
+
+func TestAppend_WithoutDataAllocatesNothing(t *testing.T) {
+	here, there := net.Pipe()
+	defer here.Close()
+	server, _ := pair(t, here, there)
+	server.SetTransport(bufferConn{here, new(bytes.Buffer)}, nil)
+	b := make([]byte, 0, RecordBytes)
+	if n := testing.AllocsPerRun(100, func() { _, _ = server.Append(b) }); n > 0 {
+		t.Errorf("Append makes %v allocations", n)
 	}
 }

@@ -24,7 +24,8 @@ const RecordBytes = 16 << 10
 type Conn struct {
 	*tls.Conn
 	transport *transport
-	begun     bool // Read has been called
+	borrowed  *readBuffer // nil while the connection is idle
+	begun     bool        // Read has been called
 }
 
 // Server returns the server side of a TLS connection.
@@ -54,6 +55,7 @@ func (c *Conn) MoveToLoop(to gnet.Conn, early []byte) { c.SetTransport(loopConn{
 // Append appends the next decrypted data to b. It returns ErrWouldBlock if there is none yet.
 func (c *Conn) Append(b []byte) ([]byte, error) {
 	b = slices.Grow(b, RecordBytes)
+	c.borrowBuffer()
 	n, err := c.Read(b[len(b):cap(b)])
 	if n > 0 { // An error that comes with data is returned again by the next Read.
 		err = nil
