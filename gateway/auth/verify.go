@@ -447,9 +447,12 @@ func birthDate(claims jwt.MapClaims) (uint32, *entity.Error) {
 // phoneNumber returns the digits of the OpenID Connect "phone_number" claim, or 0 if the number is absent,
 // invalid or unverified.
 func phoneNumber(claims jwt.MapClaims) uint64 {
+	if verified, _ := claims["phone_number_verified"].(bool); !verified {
+		return 0
+	}
 	number, _ := claims["phone_number"].(string)
 	digits, ok := phonenumber.Parse(number)
-	if verified, _ := claims["phone_number_verified"].(bool); !ok || !verified {
+	if !ok {
 		return 0
 	}
 	return digits
