@@ -181,8 +181,8 @@ func (d *DB) pebbleOptions(fresh bool) *pebble.Options {
 		EventListener: d.listener(),
 		Logger:        pebbleLog{d},
 	}
-	if d.cfg.FS == nil {
-		o.WithFSDefaults() // logs slow operations
+	if d.cfg.FS == nil && !d.cfg.scratch {
+		o.WithFSDefaults() // Logs slow operations, at the cost of three tickers. A Scratch is on its main store's disk.
 	}
 	if fresh {
 		o.FormatMajorVersion = pebble.FormatNewest
