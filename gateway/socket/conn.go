@@ -47,20 +47,18 @@ type conn struct {
 	unauthenticated *ratelimit.Entry[*conn] // nil once the client has sent a valid token
 	frames          wire.Decoder
 	address         netip.Prefix // key for MaxPerAddress
-	accepted        int64        // Unix milliseconds
 	closeBy         int64        // deadline in Unix milliseconds, or 0 if none
 	pinged          int64        // when the ping rate limit bucket is full again, in Unix milliseconds
-	index           int          // in loop.conns
+	index           int32        // in loop.conns
 	partialBytes    int32        // received bytes of an incomplete message
 	countedBytes    int32        // this connection's share of Server.unauthenticatedBytes
 	protocol        wire.Protocol
 	phase           phase
-	stalled         bool   // in loop.stalled
-	proxied         bool   // the peer is a trusted proxy
-	insecure        bool   // the connection is remote and unencrypted, so it must not carry a token
-	writeClosed     bool   // we have closed our side of the stream
-	deflate         bool   // the client has negotiated permessage-deflate
-	pong            []byte // pending reply to the latest ping
+	stalled         bool // in loop.stalled
+	proxied         bool // the peer is a trusted proxy
+	insecure        bool // the connection is remote and unencrypted, so it must not carry a token
+	writeClosed     bool // we have closed our side of the stream
+	deflate         bool // the client has negotiated permessage-deflate
 }
 
 // onTraffic handles received data.
@@ -127,10 +125,11 @@ func (c *conn) consume(b []byte) (n int, open bool) {
 
 // flushReplies writes the pending pong and the session's queued replies.
 func (c *conn) flushReplies() {
-	if len(c.pong) > 0 && c.phase == phaseOpen && c.gnet.OutboundBuffered() == 0 { // Skip the pong if the socket is full.
-		c.send(c.pong)
+	l := c.loop
+	if l.pongTo == c && c.phase == phaseOpen && c.gnet.OutboundBuffered() == 0 { // Skip the pong if the socket is full.
+		c.send(l.pong)
 	}
-	c.pong = nil
+	l.pongTo = nil
 	c.flush()
 }
 
@@ -229,6 +228,7 @@ func (c *conn) upgrade(b []byte) (n int, open bool) {
 }
 
 func (c *conn) openSession(p wire.Protocol) {
+	handshakeBegan := time.UnixMilli(c.closeBy).Add(-c.loop.server.cfg.HandshakeTimeout)
 	c.phase = phaseOpen
 	c.closeBy = 0
 	c.protocol = p
@@ -236,7 +236,7 @@ func (c *conn) openSession(p wire.Protocol) {
 	if err := c.gnet.SetWriteBuffer(c.loop.server.cfg.SendBufferBytes); err != nil {
 		c.loop.server.cfg.Log.Warn("cannot set socket send buffer size", "error", err)
 	}
-	c.session = c.loop.server.cfg.Hub.OpenSince(c, p, time.UnixMilli(c.accepted))
+	c.session = c.loop.server.cfg.Hub.OpenSince(c, p, handshakeBegan)
 }
 
 // refuse rejects a WebSocket handshake with an HTTP error response.
@@ -390,7 +390,8 @@ func (c *conn) ping(m wire.Message) {
 		return
 	}
 	if m.Op == wire.Ping {
-		c.pong = wire.AppendFrame(c.pong[:0], wire.Pong, m.Data)
+		c.loop.pong = wire.AppendFrame(c.loop.pong[:0], wire.Pong, m.Data)
+		c.loop.pongTo = c
 	}
 }
 

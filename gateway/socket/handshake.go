@@ -111,7 +111,6 @@ func (c *conn) advanceHandshake() {
 	}
 	c.tls.MoveToLoop(c.gnet, in)
 	now := c.loop.server.cfg.Now()
-	c.accepted = now.UnixMilli()
 	c.closeBy = now.Add(c.loop.server.cfg.HandshakeTimeout).UnixMilli()
 	c.startProtocol()
 	if !c.decrypt() || c.phase == phaseClosed { // The client may have sent its first request already.

@@ -37,6 +37,8 @@ type loop struct {
 	stalled         []*conn // connections whose sockets are full
 	spare           []*conn // the previous dirty list, emptied for reuse
 	plaintext       []byte  // a buffer for decrypted data
+	pong            []byte  // the reply to the latest ping of the current read
+	pongTo          *conn   // nil if no pong is pending
 	inflater        wire.Inflater
 	unauthenticated ratelimit.EvictionQueue[*conn]
 }
@@ -61,7 +63,7 @@ func (l *loop) markDirty(c *conn) {
 }
 
 func (l *loop) add(c *conn) {
-	c.index = len(l.conns)
+	c.index = int32(len(l.conns))
 	l.conns = append(l.conns, c)
 	l.count.Add(1)
 }

@@ -310,7 +310,7 @@ func (s *Server) OnOpen(g gnet.Conn) (_ []byte, action gnet.Action) {
 	c := &conn{
 		gnet: g, loop: l, address: address, proxied: proxied,
 		insecure: s.cfg.TLS == nil && !s.cfg.Insecure && !proxied && !s.cfg.isLocal(peer),
-		accepted: now.UnixMilli(), closeBy: now.Add(s.cfg.HandshakeTimeout).UnixMilli(),
+		closeBy:  now.Add(s.cfg.HandshakeTimeout).UnixMilli(),
 	}
 	c.unauthenticated = l.unauthenticated.Add(c, address)
 	g.SetContext(c) // From here on, OnClose reverts the counters.
