@@ -10,7 +10,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -51,8 +50,9 @@ type Gateway struct {
 	started atomic.Bool // every set has been reached or has timed out once
 	leaving atomic.Bool
 
-	cancel  context.CancelFunc
-	running sync.WaitGroup
+	cancel     context.CancelFunc
+	heartbeats chan struct{} // wakes saveNodes
+	running    sync.WaitGroup
 }
 
 // NewGateway returns a Gateway that is not connected yet. Call Start.
@@ -69,7 +69,7 @@ func NewGateway(cfg GatewayConfig) (*Gateway, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	g := &Gateway{GatewayConfig: cfg, cancel: cancel}
+	g := &Gateway{GatewayConfig: cfg, cancel: cancel, heartbeats: make(chan struct{}, 1)}
 	routing := sets.Config{
 		Ctx:          ctx,
 		Spawn:        g.running.Go,
@@ -99,12 +99,15 @@ func (g *Gateway) readNodes() (all []membership.Member) {
 	return all
 }
 
-// saveNodesInterval is how often a gateway looks for changes of the cluster's nodes.
-const saveNodesInterval = time.Second
-
-// saveNodes keeps NodesFile up to date until the gateway stops.
+// saveNodes keeps NodesFile up to date until the gateway stops. It looks for changes with each heartbeat, when the
+// process is awake anyway.
 func (g *Gateway) saveNodes() {
-	for saved := g.readNodes(); g.NodesFile != "" && transport.Sleep(g.Ctx, saveNodesInterval); {
+	for saved := g.readNodes(); g.NodesFile != ""; {
+		select {
+		case <-g.Ctx.Done():
+			return
+		case <-g.heartbeats:
+		}
 		all, sharded := g.KnownNodes()
 		if !sharded || !g.Connected() || slices.Equal(all, saved) {
 			continue
@@ -147,6 +150,10 @@ func (g *Gateway) Ready() error {
 }
 
 func (g *Gateway) heartbeat() *gossip.Heartbeat {
+	select {
+	case g.heartbeats <- struct{}{}:
+	default: // saveNodes has yet to see the previous one.
+	}
 	return &gossip.Heartbeat{Name: g.Name(), Version: g.Version, Contract: entity.Contract, Ready: g.Ready() == nil, Seeds: g.Seeds, NodeInfo: g.Describe()}
 }
 

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"kith.example/actors/entity"
+	"kith.example/actors/pb"
 )
 
 // In a cluster, a user is online, or in a room, if that is true on any node. Each hub therefore broadcasts
@@ -54,9 +55,7 @@ func (h *Hub) LocalPresence() (all []entity.PresenceChange) {
 	})
 	h.presence.mu.Lock()
 	for _, u := range h.presence.updates {
-		if u.reported {
-			all = append(all, entity.PresenceChange{Tenant: u.caller.Tenant, User: u.caller.User})
-		}
+		all = append(all, entity.PresenceChange{Tenant: u.caller.Tenant, User: u.caller.User})
 	}
 	h.presence.mu.Unlock()
 	h.rooms.mu.RLock()
@@ -117,18 +116,23 @@ func (h *Hub) SignalsLost() {
 	h.flush()
 }
 
-// ReachesBeyondAudience reports whether Published can use e even if none of its Audience.Users has a session.
+// ReachesBeyondAudience reports whether Published needs e, apart from cards, even if none of its Audience.Users is
+// known to have a session. A sign-out or a limit must also reach a session whose presence is still on its way.
 func (*Hub) ReachesBeyondAudience(e *entity.Event) bool {
-	return e.Audience.Subscribers || affectsCard(e)
+	switch e.Body.(type) {
+	case *pb.PersonBlocked, *pb.AccountLimitChanged:
+		return true
+	}
+	ends, _ := signedOutBy(e)
+	return e.Audience.Subscribers || ends != nil
 }
 
-// RefreshCard updates the subscribers of a user's card, because the user's presence may have changed. It
-// replaces ApplyRemotePresence for the users of other replica sets, whom the hub does not track.
-func (h *Hub) RefreshCard(t entity.Tenant, user string) {
-	if h.cards.count.Load() > 0 {
-		h.cards.markChanged(userKey{t, entity.UserNumber(t, user)})
-	}
-}
+// AffectsCard reports whether Published would refresh a card for e.
+func (*Hub) AffectsCard(e *entity.Event) bool { return e.Audience != nil && affectsCard(e) }
+
+// RefreshCard updates the subscribers of a user's card, because it may have changed. It replaces Published and
+// ApplyRemotePresence for users whom the hub does not track.
+func (h *Hub) RefreshCard(user entity.Ref) { h.cards.markChanged(userKey{user.Tenant, user.ID}) }
 
 // RefreshAllCards is RefreshCard for all users.
 func (h *Hub) RefreshAllCards() {

@@ -1269,6 +1269,7 @@ type Message struct {
 	//	*Message_Commit
 	//	*Message_SignalsLost
 	//	*Message_ReadResult
+	//	*Message_StaleCards
 	Kind          isMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1428,6 +1429,15 @@ func (x *Message) GetReadResult() *ReadResult {
 	return nil
 }
 
+func (x *Message) GetStaleCards() *StaleCards {
+	if x != nil {
+		if x, ok := x.Kind.(*Message_StaleCards); ok {
+			return x.StaleCards
+		}
+	}
+	return nil
+}
+
 type isMessage_Kind interface {
 	isMessage_Kind()
 }
@@ -1488,6 +1498,10 @@ type Message_ReadResult struct {
 	ReadResult *ReadResult `protobuf:"bytes,12,opt,name=read_result,json=readResult,proto3,oneof"`
 }
 
+type Message_StaleCards struct {
+	StaleCards *StaleCards `protobuf:"bytes,14,opt,name=stale_cards,json=staleCards,proto3,oneof"`
+}
+
 func (*Message_Heartbeat) isMessage_Kind() {}
 
 func (*Message_JsonHeartbeat) isMessage_Kind() {}
@@ -1513,6 +1527,8 @@ func (*Message_Commit) isMessage_Kind() {}
 func (*Message_SignalsLost) isMessage_Kind() {}
 
 func (*Message_ReadResult) isMessage_Kind() {}
+
+func (*Message_StaleCards) isMessage_Kind() {}
 
 // Heartbeat is a gossip.Heartbeat. Times are in Unix nanoseconds, and zero means unset.
 type Heartbeat struct {
@@ -2296,10 +2312,12 @@ func (x *Signals) GetAfter() uint64 {
 
 // Subscribe makes the node send the gateway's part of each log entry.
 type Subscribe struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	After         uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"`                       // The last index that the gateway has published. Zero starts at the end of the log.
-	MinIndex      uint64                 `protobuf:"varint,3,opt,name=min_index,json=minIndex,proto3" json:"min_index,omitempty"` // The node first catches up to this index, so that reads never go back in time.
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Id       uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	After    uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"`                       // The last index that the gateway has published. Zero starts at the end of the log.
+	MinIndex uint64                 `protobuf:"varint,3,opt,name=min_index,json=minIndex,proto3" json:"min_index,omitempty"` // The node first catches up to this index, so that reads never go back in time.
+	// Asks for StaleCards instead of the presence changes and events that only affect profile cards.
+	StaleCards    bool `protobuf:"varint,4,opt,name=stale_cards,json=staleCards,proto3" json:"stale_cards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2355,6 +2373,66 @@ func (x *Subscribe) GetMinIndex() uint64 {
 	return 0
 }
 
+func (x *Subscribe) GetStaleCards() bool {
+	if x != nil {
+		return x.StaleCards
+	}
+	return false
+}
+
+// StaleCards lists the users whose profile card may have changed since the last heartbeat.
+type StaleCards struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenants       []uint32               `protobuf:"varint,1,rep,packed,name=tenants,proto3" json:"tenants,omitempty"`
+	Users         []uint64               `protobuf:"fixed64,2,rep,packed,name=users,proto3" json:"users,omitempty"` // One number for each of `tenants`.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StaleCards) Reset() {
+	*x = StaleCards{}
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StaleCards) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StaleCards) ProtoMessage() {}
+
+func (x *StaleCards) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StaleCards.ProtoReflect.Descriptor instead.
+func (*StaleCards) Descriptor() ([]byte, []int) {
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *StaleCards) GetTenants() []uint32 {
+	if x != nil {
+		return x.Tenants
+	}
+	return nil
+}
+
+func (x *StaleCards) GetUsers() []uint64 {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
 // Tenants updates the settings with which a gateway admits clients.
 type Tenants struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2366,7 +2444,7 @@ type Tenants struct {
 
 func (x *Tenants) Reset() {
 	*x = Tenants{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[32]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2456,7 @@ func (x *Tenants) String() string {
 func (*Tenants) ProtoMessage() {}
 
 func (x *Tenants) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[32]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2469,7 @@ func (x *Tenants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenants.ProtoReflect.Descriptor instead.
 func (*Tenants) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{32}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Tenants) GetChanged() [][]byte {
@@ -2423,7 +2501,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[33]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2435,7 +2513,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[33]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2448,7 +2526,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{33}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Commit) GetIndex() uint64 {
@@ -2501,7 +2579,7 @@ type Read struct {
 
 func (x *Read) Reset() {
 	*x = Read{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[34]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2513,7 +2591,7 @@ func (x *Read) String() string {
 func (*Read) ProtoMessage() {}
 
 func (x *Read) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[34]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2526,7 +2604,7 @@ func (x *Read) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Read.ProtoReflect.Descriptor instead.
 func (*Read) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{34}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Read) GetId() uint64 {
@@ -2685,7 +2763,7 @@ type Viewer struct {
 
 func (x *Viewer) Reset() {
 	*x = Viewer{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[35]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2697,7 +2775,7 @@ func (x *Viewer) String() string {
 func (*Viewer) ProtoMessage() {}
 
 func (x *Viewer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[35]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2710,7 +2788,7 @@ func (x *Viewer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Viewer.ProtoReflect.Descriptor instead.
 func (*Viewer) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{35}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Viewer) GetTenant() uint32 {
@@ -2743,7 +2821,7 @@ type ReadPositions struct {
 
 func (x *ReadPositions) Reset() {
 	*x = ReadPositions{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[36]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2755,7 +2833,7 @@ func (x *ReadPositions) String() string {
 func (*ReadPositions) ProtoMessage() {}
 
 func (x *ReadPositions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[36]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2768,7 +2846,7 @@ func (x *ReadPositions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPositions.ProtoReflect.Descriptor instead.
 func (*ReadPositions) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{36}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReadPositions) GetLogs() []*pb.PeerRef {
@@ -2791,7 +2869,7 @@ type ReadInitialPositions struct {
 
 func (x *ReadInitialPositions) Reset() {
 	*x = ReadInitialPositions{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[37]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2803,7 +2881,7 @@ func (x *ReadInitialPositions) String() string {
 func (*ReadInitialPositions) ProtoMessage() {}
 
 func (x *ReadInitialPositions) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[37]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2816,7 +2894,7 @@ func (x *ReadInitialPositions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadInitialPositions.ProtoReflect.Descriptor instead.
 func (*ReadInitialPositions) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{37}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReadInitialPositions) GetLogs() []*pb.PeerRef {
@@ -2865,7 +2943,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[38]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2877,7 +2955,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[38]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2890,7 +2968,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{38}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Subscription) GetLog() *pb.PeerRef {
@@ -2919,7 +2997,7 @@ type ReadAsks struct {
 
 func (x *ReadAsks) Reset() {
 	*x = ReadAsks{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[39]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2931,7 +3009,7 @@ func (x *ReadAsks) String() string {
 func (*ReadAsks) ProtoMessage() {}
 
 func (x *ReadAsks) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[39]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2944,7 +3022,7 @@ func (x *ReadAsks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadAsks.ProtoReflect.Descriptor instead.
 func (*ReadAsks) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{39}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReadAsks) GetShards() *ShardRange {
@@ -2982,7 +3060,7 @@ type ReadRows struct {
 
 func (x *ReadRows) Reset() {
 	*x = ReadRows{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[40]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2994,7 +3072,7 @@ func (x *ReadRows) String() string {
 func (*ReadRows) ProtoMessage() {}
 
 func (x *ReadRows) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[40]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3007,7 +3085,7 @@ func (x *ReadRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRows.ProtoReflect.Descriptor instead.
 func (*ReadRows) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{40}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReadRows) GetShards() *ShardRange {
@@ -3056,7 +3134,7 @@ type ReadEvents struct {
 
 func (x *ReadEvents) Reset() {
 	*x = ReadEvents{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[41]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3146,7 @@ func (x *ReadEvents) String() string {
 func (*ReadEvents) ProtoMessage() {}
 
 func (x *ReadEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[41]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3159,7 @@ func (x *ReadEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadEvents.ProtoReflect.Descriptor instead.
 func (*ReadEvents) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{41}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReadEvents) GetLog() *pb.PeerRef {
@@ -3125,7 +3203,7 @@ type ReadResult struct {
 
 func (x *ReadResult) Reset() {
 	*x = ReadResult{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[42]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3137,7 +3215,7 @@ func (x *ReadResult) String() string {
 func (*ReadResult) ProtoMessage() {}
 
 func (x *ReadResult) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[42]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3150,7 +3228,7 @@ func (x *ReadResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResult.ProtoReflect.Descriptor instead.
 func (*ReadResult) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{42}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReadResult) GetId() uint64 {
@@ -3258,7 +3336,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[43]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3270,7 +3348,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[43]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3283,7 +3361,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{43}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Position) GetLog() *pb.PeerRef {
@@ -3380,7 +3458,7 @@ type RoomAccess struct {
 
 func (x *RoomAccess) Reset() {
 	*x = RoomAccess{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[44]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3392,7 +3470,7 @@ func (x *RoomAccess) String() string {
 func (*RoomAccess) ProtoMessage() {}
 
 func (x *RoomAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[44]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3405,7 +3483,7 @@ func (x *RoomAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoomAccess.ProtoReflect.Descriptor instead.
 func (*RoomAccess) Descriptor() ([]byte, []int) {
-	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{44}
+	return file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RoomAccess) GetCapacity() uint32 {
@@ -3431,7 +3509,7 @@ type TenantState_Tenants struct {
 
 func (x *TenantState_Tenants) Reset() {
 	*x = TenantState_Tenants{}
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[46]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3443,7 +3521,7 @@ func (x *TenantState_Tenants) String() string {
 func (*TenantState_Tenants) ProtoMessage() {}
 
 func (x *TenantState_Tenants) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[46]
+	mi := &file_actors_cluster_clusterpb_cluster_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3556,7 +3634,7 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\x05fault\x18\x03 \x01(\tR\x05fault\x12%\n" +
 	"\x0eexceeded_limit\x18\x04 \x01(\tR\rexceededLimit\":\n" +
 	"\x05Batch\x121\n" +
-	"\bmessages\x18\x01 \x03(\v2\x15.kith.cluster.MessageR\bmessages\"\xb8\x05\n" +
+	"\bmessages\x18\x01 \x03(\v2\x15.kith.cluster.MessageR\bmessages\"\xf5\x05\n" +
 	"\aMessage\x127\n" +
 	"\theartbeat\x18\r \x01(\v2\x17.kith.cluster.HeartbeatH\x00R\theartbeat\x12'\n" +
 	"\x0ejson_heartbeat\x18\x01 \x01(\fH\x00R\rjsonHeartbeat\x124\n" +
@@ -3574,7 +3652,9 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	" \x01(\v2\x14.kith.cluster.CommitH\x00R\x06commit\x128\n" +
 	"\fsignals_lost\x18\v \x01(\v2\x13.kith.cluster.EmptyH\x00R\vsignalsLost\x12;\n" +
 	"\vread_result\x18\f \x01(\v2\x18.kith.cluster.ReadResultH\x00R\n" +
-	"readResultB\x06\n" +
+	"readResult\x12;\n" +
+	"\vstale_cards\x18\x0e \x01(\v2\x18.kith.cluster.StaleCardsH\x00R\n" +
+	"staleCardsB\x06\n" +
 	"\x04kind\"\xb6\x06\n" +
 	"\tHeartbeat\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
@@ -3653,11 +3733,17 @@ const file_actors_cluster_clusterpb_cluster_proto_rawDesc = "" +
 	"\x04left\x18\x04 \x01(\bR\x04left\"7\n" +
 	"\aSignals\x12\x16\n" +
 	"\x06events\x18\x01 \x03(\fR\x06events\x12\x14\n" +
-	"\x05after\x18\x02 \x01(\x04R\x05after\"N\n" +
+	"\x05after\x18\x02 \x01(\x04R\x05after\"o\n" +
 	"\tSubscribe\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x1b\n" +
-	"\tmin_index\x18\x03 \x01(\x04R\bminIndex\"=\n" +
+	"\tmin_index\x18\x03 \x01(\x04R\bminIndex\x12\x1f\n" +
+	"\vstale_cards\x18\x04 \x01(\bR\n" +
+	"staleCards\"<\n" +
+	"\n" +
+	"StaleCards\x12\x18\n" +
+	"\atenants\x18\x01 \x03(\rR\atenants\x12\x14\n" +
+	"\x05users\x18\x02 \x03(\x06R\x05users\"=\n" +
 	"\aTenants\x12\x18\n" +
 	"\achanged\x18\x01 \x03(\fR\achanged\x12\x18\n" +
 	"\anumbers\x18\x02 \x03(\rR\anumbers\"\x80\x01\n" +
@@ -3771,7 +3857,7 @@ func file_actors_cluster_clusterpb_cluster_proto_rawDescGZIP() []byte {
 	return file_actors_cluster_clusterpb_cluster_proto_rawDescData
 }
 
-var file_actors_cluster_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_actors_cluster_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_actors_cluster_clusterpb_cluster_proto_goTypes = []any{
 	(*Empty)(nil),                // 0: kith.cluster.Empty
 	(*Chunk)(nil),                // 1: kith.cluster.Chunk
@@ -3805,33 +3891,34 @@ var file_actors_cluster_clusterpb_cluster_proto_goTypes = []any{
 	(*Presence)(nil),             // 29: kith.cluster.Presence
 	(*Signals)(nil),              // 30: kith.cluster.Signals
 	(*Subscribe)(nil),            // 31: kith.cluster.Subscribe
-	(*Tenants)(nil),              // 32: kith.cluster.Tenants
-	(*Commit)(nil),               // 33: kith.cluster.Commit
-	(*Read)(nil),                 // 34: kith.cluster.Read
-	(*Viewer)(nil),               // 35: kith.cluster.Viewer
-	(*ReadPositions)(nil),        // 36: kith.cluster.ReadPositions
-	(*ReadInitialPositions)(nil), // 37: kith.cluster.ReadInitialPositions
-	(*Subscription)(nil),         // 38: kith.cluster.Subscription
-	(*ReadAsks)(nil),             // 39: kith.cluster.ReadAsks
-	(*ReadRows)(nil),             // 40: kith.cluster.ReadRows
-	(*ReadEvents)(nil),           // 41: kith.cluster.ReadEvents
-	(*ReadResult)(nil),           // 42: kith.cluster.ReadResult
-	(*Position)(nil),             // 43: kith.cluster.Position
-	(*RoomAccess)(nil),           // 44: kith.cluster.RoomAccess
-	nil,                          // 45: kith.cluster.JoinResponse.FilesEntry
-	(*TenantState_Tenants)(nil),  // 46: kith.cluster.TenantState.Tenants
-	nil,                          // 47: kith.cluster.TenantState.StartedEntry
-	(*pb.PeerRef)(nil),           // 48: kith.v1.PeerRef
-	(*pb.PeerOutcome)(nil),       // 49: kith.v1.PeerOutcome
-	(*pb.ErrorInfo)(nil),         // 50: kith.v1.ErrorInfo
+	(*StaleCards)(nil),           // 32: kith.cluster.StaleCards
+	(*Tenants)(nil),              // 33: kith.cluster.Tenants
+	(*Commit)(nil),               // 34: kith.cluster.Commit
+	(*Read)(nil),                 // 35: kith.cluster.Read
+	(*Viewer)(nil),               // 36: kith.cluster.Viewer
+	(*ReadPositions)(nil),        // 37: kith.cluster.ReadPositions
+	(*ReadInitialPositions)(nil), // 38: kith.cluster.ReadInitialPositions
+	(*Subscription)(nil),         // 39: kith.cluster.Subscription
+	(*ReadAsks)(nil),             // 40: kith.cluster.ReadAsks
+	(*ReadRows)(nil),             // 41: kith.cluster.ReadRows
+	(*ReadEvents)(nil),           // 42: kith.cluster.ReadEvents
+	(*ReadResult)(nil),           // 43: kith.cluster.ReadResult
+	(*Position)(nil),             // 44: kith.cluster.Position
+	(*RoomAccess)(nil),           // 45: kith.cluster.RoomAccess
+	nil,                          // 46: kith.cluster.JoinResponse.FilesEntry
+	(*TenantState_Tenants)(nil),  // 47: kith.cluster.TenantState.Tenants
+	nil,                          // 48: kith.cluster.TenantState.StartedEntry
+	(*pb.PeerRef)(nil),           // 49: kith.v1.PeerRef
+	(*pb.PeerOutcome)(nil),       // 50: kith.v1.PeerOutcome
+	(*pb.ErrorInfo)(nil),         // 51: kith.v1.ErrorInfo
 }
 var file_actors_cluster_clusterpb_cluster_proto_depIdxs = []int32{
-	45, // 0: kith.cluster.JoinResponse.files:type_name -> kith.cluster.JoinResponse.FilesEntry
+	46, // 0: kith.cluster.JoinResponse.files:type_name -> kith.cluster.JoinResponse.FilesEntry
 	14, // 1: kith.cluster.CommandBatch.commands:type_name -> kith.cluster.Command
 	3,  // 2: kith.cluster.TellBatch.sender:type_name -> kith.cluster.ShardRange
 	17, // 3: kith.cluster.TellBatch.tells:type_name -> kith.cluster.Tell
-	48, // 4: kith.cluster.Tell.from:type_name -> kith.v1.PeerRef
-	48, // 5: kith.cluster.Tell.to:type_name -> kith.v1.PeerRef
+	49, // 4: kith.cluster.Tell.from:type_name -> kith.v1.PeerRef
+	49, // 5: kith.cluster.Tell.to:type_name -> kith.v1.PeerRef
 	19, // 6: kith.cluster.TellResults.results:type_name -> kith.cluster.TellResult
 	21, // 7: kith.cluster.Batch.messages:type_name -> kith.cluster.Message
 	22, // 8: kith.cluster.Message.heartbeat:type_name -> kith.cluster.Heartbeat
@@ -3840,77 +3927,78 @@ var file_actors_cluster_clusterpb_cluster_proto_depIdxs = []int32{
 	30, // 11: kith.cluster.Message.signals:type_name -> kith.cluster.Signals
 	31, // 12: kith.cluster.Message.subscribe:type_name -> kith.cluster.Subscribe
 	0,  // 13: kith.cluster.Message.unsubscribe:type_name -> kith.cluster.Empty
-	34, // 14: kith.cluster.Message.read:type_name -> kith.cluster.Read
-	32, // 15: kith.cluster.Message.tenants:type_name -> kith.cluster.Tenants
-	33, // 16: kith.cluster.Message.commit:type_name -> kith.cluster.Commit
+	35, // 14: kith.cluster.Message.read:type_name -> kith.cluster.Read
+	33, // 15: kith.cluster.Message.tenants:type_name -> kith.cluster.Tenants
+	34, // 16: kith.cluster.Message.commit:type_name -> kith.cluster.Commit
 	0,  // 17: kith.cluster.Message.signals_lost:type_name -> kith.cluster.Empty
-	42, // 18: kith.cluster.Message.read_result:type_name -> kith.cluster.ReadResult
-	3,  // 19: kith.cluster.Heartbeat.shards:type_name -> kith.cluster.ShardRange
-	24, // 20: kith.cluster.Heartbeat.sets:type_name -> kith.cluster.ReplicaSet
-	25, // 21: kith.cluster.Heartbeat.gateway_keys:type_name -> kith.cluster.GatewayKey
-	23, // 22: kith.cluster.Heartbeat.members:type_name -> kith.cluster.Member
-	26, // 23: kith.cluster.Heartbeat.tenants:type_name -> kith.cluster.TenantState
-	27, // 24: kith.cluster.Heartbeat.info:type_name -> kith.cluster.NodeInfo
-	3,  // 25: kith.cluster.ReplicaSet.shards:type_name -> kith.cluster.ShardRange
-	23, // 26: kith.cluster.ReplicaSet.members:type_name -> kith.cluster.Member
-	47, // 27: kith.cluster.TenantState.started:type_name -> kith.cluster.TenantState.StartedEntry
-	28, // 28: kith.cluster.NodeInfo.load:type_name -> kith.cluster.Load
-	49, // 29: kith.cluster.Commit.outcomes:type_name -> kith.v1.PeerOutcome
-	35, // 30: kith.cluster.Read.viewer:type_name -> kith.cluster.Viewer
-	36, // 31: kith.cluster.Read.positions:type_name -> kith.cluster.ReadPositions
-	37, // 32: kith.cluster.Read.initial_positions:type_name -> kith.cluster.ReadInitialPositions
-	41, // 33: kith.cluster.Read.events:type_name -> kith.cluster.ReadEvents
-	39, // 34: kith.cluster.Read.asks:type_name -> kith.cluster.ReadAsks
-	40, // 35: kith.cluster.Read.rows:type_name -> kith.cluster.ReadRows
-	48, // 36: kith.cluster.ReadPositions.logs:type_name -> kith.v1.PeerRef
-	48, // 37: kith.cluster.ReadInitialPositions.logs:type_name -> kith.v1.PeerRef
-	38, // 38: kith.cluster.ReadInitialPositions.subscriptions:type_name -> kith.cluster.Subscription
-	48, // 39: kith.cluster.Subscription.log:type_name -> kith.v1.PeerRef
-	3,  // 40: kith.cluster.ReadAsks.shards:type_name -> kith.cluster.ShardRange
-	3,  // 41: kith.cluster.ReadRows.shards:type_name -> kith.cluster.ShardRange
-	48, // 42: kith.cluster.ReadEvents.log:type_name -> kith.v1.PeerRef
-	50, // 43: kith.cluster.ReadResult.error:type_name -> kith.v1.ErrorInfo
-	49, // 44: kith.cluster.ReadResult.query:type_name -> kith.v1.PeerOutcome
-	43, // 45: kith.cluster.ReadResult.positions:type_name -> kith.cluster.Position
-	38, // 46: kith.cluster.ReadResult.elsewhere:type_name -> kith.cluster.Subscription
-	48, // 47: kith.cluster.ReadResult.target:type_name -> kith.v1.PeerRef
-	48, // 48: kith.cluster.Position.log:type_name -> kith.v1.PeerRef
-	50, // 49: kith.cluster.Position.error:type_name -> kith.v1.ErrorInfo
-	44, // 50: kith.cluster.Position.room_access:type_name -> kith.cluster.RoomAccess
-	46, // 51: kith.cluster.TenantState.StartedEntry.value:type_name -> kith.cluster.TenantState.Tenants
-	4,  // 52: kith.cluster.Cluster.Join:input_type -> kith.cluster.JoinRequest
-	0,  // 53: kith.cluster.Cluster.Probe:input_type -> kith.cluster.Empty
-	7,  // 54: kith.cluster.Cluster.Invoke:input_type -> kith.cluster.InvokeRequest
-	2,  // 55: kith.cluster.Cluster.Raft:input_type -> kith.cluster.RaftMessage
-	9,  // 56: kith.cluster.Cluster.Snapshot:input_type -> kith.cluster.SnapshotRequest
-	20, // 57: kith.cluster.Cluster.Gossip:input_type -> kith.cluster.Batch
-	13, // 58: kith.cluster.Cluster.Commands:input_type -> kith.cluster.CommandBatch
-	16, // 59: kith.cluster.Cluster.Tells:input_type -> kith.cluster.TellBatch
-	20, // 60: kith.cluster.Cluster.Feed:input_type -> kith.cluster.Batch
-	1,  // 61: kith.cluster.Cluster.Tunnel:input_type -> kith.cluster.Chunk
-	10, // 62: kith.cluster.Cluster.PutObject:input_type -> kith.cluster.PutObjectRequest
-	11, // 63: kith.cluster.Cluster.GetObject:input_type -> kith.cluster.GetObjectRequest
-	12, // 64: kith.cluster.Cluster.DeleteObject:input_type -> kith.cluster.DeleteObjectRequest
-	0,  // 65: kith.cluster.Cluster.SyncFiles:input_type -> kith.cluster.Empty
-	5,  // 66: kith.cluster.Cluster.Join:output_type -> kith.cluster.JoinResponse
-	6,  // 67: kith.cluster.Cluster.Probe:output_type -> kith.cluster.ProbeResponse
-	8,  // 68: kith.cluster.Cluster.Invoke:output_type -> kith.cluster.InvokeResponse
-	0,  // 69: kith.cluster.Cluster.Raft:output_type -> kith.cluster.Empty
-	1,  // 70: kith.cluster.Cluster.Snapshot:output_type -> kith.cluster.Chunk
-	0,  // 71: kith.cluster.Cluster.Gossip:output_type -> kith.cluster.Empty
-	15, // 72: kith.cluster.Cluster.Commands:output_type -> kith.cluster.CommandsAccepted
-	18, // 73: kith.cluster.Cluster.Tells:output_type -> kith.cluster.TellResults
-	20, // 74: kith.cluster.Cluster.Feed:output_type -> kith.cluster.Batch
-	1,  // 75: kith.cluster.Cluster.Tunnel:output_type -> kith.cluster.Chunk
-	0,  // 76: kith.cluster.Cluster.PutObject:output_type -> kith.cluster.Empty
-	1,  // 77: kith.cluster.Cluster.GetObject:output_type -> kith.cluster.Chunk
-	0,  // 78: kith.cluster.Cluster.DeleteObject:output_type -> kith.cluster.Empty
-	0,  // 79: kith.cluster.Cluster.SyncFiles:output_type -> kith.cluster.Empty
-	66, // [66:80] is the sub-list for method output_type
-	52, // [52:66] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	43, // 18: kith.cluster.Message.read_result:type_name -> kith.cluster.ReadResult
+	32, // 19: kith.cluster.Message.stale_cards:type_name -> kith.cluster.StaleCards
+	3,  // 20: kith.cluster.Heartbeat.shards:type_name -> kith.cluster.ShardRange
+	24, // 21: kith.cluster.Heartbeat.sets:type_name -> kith.cluster.ReplicaSet
+	25, // 22: kith.cluster.Heartbeat.gateway_keys:type_name -> kith.cluster.GatewayKey
+	23, // 23: kith.cluster.Heartbeat.members:type_name -> kith.cluster.Member
+	26, // 24: kith.cluster.Heartbeat.tenants:type_name -> kith.cluster.TenantState
+	27, // 25: kith.cluster.Heartbeat.info:type_name -> kith.cluster.NodeInfo
+	3,  // 26: kith.cluster.ReplicaSet.shards:type_name -> kith.cluster.ShardRange
+	23, // 27: kith.cluster.ReplicaSet.members:type_name -> kith.cluster.Member
+	48, // 28: kith.cluster.TenantState.started:type_name -> kith.cluster.TenantState.StartedEntry
+	28, // 29: kith.cluster.NodeInfo.load:type_name -> kith.cluster.Load
+	50, // 30: kith.cluster.Commit.outcomes:type_name -> kith.v1.PeerOutcome
+	36, // 31: kith.cluster.Read.viewer:type_name -> kith.cluster.Viewer
+	37, // 32: kith.cluster.Read.positions:type_name -> kith.cluster.ReadPositions
+	38, // 33: kith.cluster.Read.initial_positions:type_name -> kith.cluster.ReadInitialPositions
+	42, // 34: kith.cluster.Read.events:type_name -> kith.cluster.ReadEvents
+	40, // 35: kith.cluster.Read.asks:type_name -> kith.cluster.ReadAsks
+	41, // 36: kith.cluster.Read.rows:type_name -> kith.cluster.ReadRows
+	49, // 37: kith.cluster.ReadPositions.logs:type_name -> kith.v1.PeerRef
+	49, // 38: kith.cluster.ReadInitialPositions.logs:type_name -> kith.v1.PeerRef
+	39, // 39: kith.cluster.ReadInitialPositions.subscriptions:type_name -> kith.cluster.Subscription
+	49, // 40: kith.cluster.Subscription.log:type_name -> kith.v1.PeerRef
+	3,  // 41: kith.cluster.ReadAsks.shards:type_name -> kith.cluster.ShardRange
+	3,  // 42: kith.cluster.ReadRows.shards:type_name -> kith.cluster.ShardRange
+	49, // 43: kith.cluster.ReadEvents.log:type_name -> kith.v1.PeerRef
+	51, // 44: kith.cluster.ReadResult.error:type_name -> kith.v1.ErrorInfo
+	50, // 45: kith.cluster.ReadResult.query:type_name -> kith.v1.PeerOutcome
+	44, // 46: kith.cluster.ReadResult.positions:type_name -> kith.cluster.Position
+	39, // 47: kith.cluster.ReadResult.elsewhere:type_name -> kith.cluster.Subscription
+	49, // 48: kith.cluster.ReadResult.target:type_name -> kith.v1.PeerRef
+	49, // 49: kith.cluster.Position.log:type_name -> kith.v1.PeerRef
+	51, // 50: kith.cluster.Position.error:type_name -> kith.v1.ErrorInfo
+	45, // 51: kith.cluster.Position.room_access:type_name -> kith.cluster.RoomAccess
+	47, // 52: kith.cluster.TenantState.StartedEntry.value:type_name -> kith.cluster.TenantState.Tenants
+	4,  // 53: kith.cluster.Cluster.Join:input_type -> kith.cluster.JoinRequest
+	0,  // 54: kith.cluster.Cluster.Probe:input_type -> kith.cluster.Empty
+	7,  // 55: kith.cluster.Cluster.Invoke:input_type -> kith.cluster.InvokeRequest
+	2,  // 56: kith.cluster.Cluster.Raft:input_type -> kith.cluster.RaftMessage
+	9,  // 57: kith.cluster.Cluster.Snapshot:input_type -> kith.cluster.SnapshotRequest
+	20, // 58: kith.cluster.Cluster.Gossip:input_type -> kith.cluster.Batch
+	13, // 59: kith.cluster.Cluster.Commands:input_type -> kith.cluster.CommandBatch
+	16, // 60: kith.cluster.Cluster.Tells:input_type -> kith.cluster.TellBatch
+	20, // 61: kith.cluster.Cluster.Feed:input_type -> kith.cluster.Batch
+	1,  // 62: kith.cluster.Cluster.Tunnel:input_type -> kith.cluster.Chunk
+	10, // 63: kith.cluster.Cluster.PutObject:input_type -> kith.cluster.PutObjectRequest
+	11, // 64: kith.cluster.Cluster.GetObject:input_type -> kith.cluster.GetObjectRequest
+	12, // 65: kith.cluster.Cluster.DeleteObject:input_type -> kith.cluster.DeleteObjectRequest
+	0,  // 66: kith.cluster.Cluster.SyncFiles:input_type -> kith.cluster.Empty
+	5,  // 67: kith.cluster.Cluster.Join:output_type -> kith.cluster.JoinResponse
+	6,  // 68: kith.cluster.Cluster.Probe:output_type -> kith.cluster.ProbeResponse
+	8,  // 69: kith.cluster.Cluster.Invoke:output_type -> kith.cluster.InvokeResponse
+	0,  // 70: kith.cluster.Cluster.Raft:output_type -> kith.cluster.Empty
+	1,  // 71: kith.cluster.Cluster.Snapshot:output_type -> kith.cluster.Chunk
+	0,  // 72: kith.cluster.Cluster.Gossip:output_type -> kith.cluster.Empty
+	15, // 73: kith.cluster.Cluster.Commands:output_type -> kith.cluster.CommandsAccepted
+	18, // 74: kith.cluster.Cluster.Tells:output_type -> kith.cluster.TellResults
+	20, // 75: kith.cluster.Cluster.Feed:output_type -> kith.cluster.Batch
+	1,  // 76: kith.cluster.Cluster.Tunnel:output_type -> kith.cluster.Chunk
+	0,  // 77: kith.cluster.Cluster.PutObject:output_type -> kith.cluster.Empty
+	1,  // 78: kith.cluster.Cluster.GetObject:output_type -> kith.cluster.Chunk
+	0,  // 79: kith.cluster.Cluster.DeleteObject:output_type -> kith.cluster.Empty
+	0,  // 80: kith.cluster.Cluster.SyncFiles:output_type -> kith.cluster.Empty
+	67, // [67:81] is the sub-list for method output_type
+	53, // [53:67] is the sub-list for method input_type
+	53, // [53:53] is the sub-list for extension type_name
+	53, // [53:53] is the sub-list for extension extendee
+	0,  // [0:53] is the sub-list for field type_name
 }
 
 func init() { file_actors_cluster_clusterpb_cluster_proto_init() }
@@ -3932,8 +4020,9 @@ func file_actors_cluster_clusterpb_cluster_proto_init() {
 		(*Message_Commit)(nil),
 		(*Message_SignalsLost)(nil),
 		(*Message_ReadResult)(nil),
+		(*Message_StaleCards)(nil),
 	}
-	file_actors_cluster_clusterpb_cluster_proto_msgTypes[34].OneofWrappers = []any{
+	file_actors_cluster_clusterpb_cluster_proto_msgTypes[35].OneofWrappers = []any{
 		(*Read_Query)(nil),
 		(*Read_Positions)(nil),
 		(*Read_InitialPositions)(nil),
@@ -3949,7 +4038,7 @@ func file_actors_cluster_clusterpb_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_cluster_clusterpb_cluster_proto_rawDesc), len(file_actors_cluster_clusterpb_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   48,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

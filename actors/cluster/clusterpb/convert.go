@@ -1,6 +1,8 @@
 package clusterpb
 
 import (
+	"iter"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
@@ -12,6 +14,17 @@ func RefsFromProto(all []*pb.PeerRef) []entity.Ref {
 		refs[i] = entity.RefFromProto(ref)
 	}
 	return refs
+}
+
+// All returns the listed users.
+func (s *StaleCards) All() iter.Seq[entity.Ref] {
+	return func(yield func(entity.Ref) bool) {
+		for i := range min(len(s.Tenants), len(s.Users)) {
+			if !yield(entity.Ref{Tenant: entity.Tenant(s.Tenants[i]), Kind: pb.Kind_USER, ID: s.Users[i]}) {
+				return
+			}
+		}
+	}
 }
 
 // SubscriptionsToProto encodes a user's subscriptions.

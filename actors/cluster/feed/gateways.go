@@ -84,9 +84,10 @@ func (g *Server) DropSilent() {
 	}
 }
 
-// SendHeartbeats sends a heartbeat on each feed. Unless toAll is set, it skips the nodes of other sets that
-// have not subscribed here, whose streams grow with the square of the cluster's size.
+// SendHeartbeats sends a heartbeat on each feed, after everything that waits for one. Unless toAll is set, it skips
+// the gateways that have not subscribed here, whose streams grow with the square of the cluster's size.
 func (g *Server) SendHeartbeats(toAll bool) {
+	stale := g.stale.take()
 	gateways := g.gateways.all()
 	if len(gateways) == 0 {
 		return
@@ -95,12 +96,13 @@ func (g *Server) SendHeartbeats(toAll bool) {
 	subscribed := map[*gatewayPeer]bool{}
 	for _, s := range g.feeds.all() {
 		subscribed[s.gateway] = true
-		if s.gateway.isNode {
-			s.sendProgress()
+		s.queueProgress()
+		if stale != nil && s.staleCards {
+			s.out.PutLazily(stale)
 		}
 	}
 	for _, p := range gateways {
-		if f := p.feed.Load(); f != nil && (toAll || !p.isNode || subscribed[p]) {
+		if f := p.feed.Load(); f != nil && (toAll || subscribed[p]) {
 			f.out.Put(heartbeat)
 		}
 	}

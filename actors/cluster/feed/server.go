@@ -57,11 +57,19 @@ type Server struct {
 
 	gateways gatewayPeers
 	feeds    feeds
+	stale    staleCards
 }
 
 // PublishEntry sends each subscribed gateway its part of an entry. It must run on the publisher goroutine.
 func (g *Server) PublishEntry(index uint64, e *replica.Entry) {
 	g.feeds.each(func(s *subscription) { s.publish(index, e) })
+	for i := range e.Results.Calls {
+		for _, event := range e.Results.Calls[i].Events {
+			if g.Sessions.AffectsCard(event) {
+				g.markStale(event.Ref)
+			}
+		}
+	}
 }
 
 // SendSignals sends each subscribed gateway its part of signals.
@@ -180,7 +188,7 @@ func (f *feedStream) subscribe(ctx context.Context, req *clusterpb.Subscribe) er
 	if req.After != 0 && req.After < f.Entries.LastTrimmed().Index {
 		return transport.ErrFeedCannotResume
 	}
-	s := &subscription{Server: f.Server, gateway: f.gateway, out: f.out, index: req.After}
+	s := &subscription{Server: f.Server, gateway: f.gateway, out: f.out, staleCards: req.StaleCards, index: req.After}
 	f.subscription = s
 	f.out.Put(&clusterpb.Message{Kind: &clusterpb.Message_Subscribed{Subscribed: req.Id}})
 	s.refreshTenants()
@@ -261,12 +269,17 @@ func (g *Server) PresenceChanged(c entity.PresenceChange) {
 	if c.Room != 0 && !f.countSeat(c) {
 		return
 	}
-	if all := f.all(); len(all) > 0 {
-		m := clusterpb.PresenceMessage(c)
-		for _, s := range all {
-			if c.Room != 0 && !s.gateway.isNode || c.Room == 0 && s.Owns(entity.User(c.Tenant, c.User)) { // Every node hears of every occupant.
-				s.out.PutLazily(m)
-			}
+	user := entity.User(c.Tenant, c.User)
+	if len(f.all()) == 0 || c.Room == 0 && !g.Owns(user) {
+		return
+	}
+	if c.Room == 0 {
+		g.markStale(user)
+	}
+	m := clusterpb.PresenceMessage(c)
+	for _, s := range f.all() {
+		if c.Room != 0 && !s.gateway.isNode || c.Room == 0 && !s.staleCards { // Every node hears of every occupant.
+			s.out.PutLazily(m)
 		}
 	}
 }

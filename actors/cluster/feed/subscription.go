@@ -4,7 +4,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"kith.example/actors/cluster/clusterpb"
 	"kith.example/actors/cluster/raft"
@@ -15,24 +14,22 @@ import (
 	"kith.example/actors/tenancy"
 )
 
-// progressDelay is how long a gateway may wait for entries that none of its clients is waiting for. Without
-// it, each login would wake every gateway.
-const progressDelay = 50 * time.Millisecond
-
 // A subscription sends one gateway its part of each log entry: the results of its commands, and the events
-// that can concern its users.
+// that can concern its users. Entries that none of its clients waits for go with the next heartbeat, so that
+// a command wakes only the gateways that it concerns.
 type subscription struct {
 	*Server
-	gateway *gatewayPeer
-	out     transport.MessageQueue
-	ended   atomic.Bool
+	gateway    *gatewayPeer
+	out        transport.MessageQueue
+	staleCards bool // see clusterpb.Subscribe
+	ended      atomic.Bool
 
 	mu             sync.Mutex                        // guards the fields below, and orders commits and tenants in out
 	index          uint64                            // the last entry that was published; zero until the first
 	revision       uint64                            // of the last published entry that wrote anything
 	unsent         []*pb.PeerOutcome                 // of the entries since the last commit
 	sets           []byte                            // for the next commit; see Commit.sets
-	progress       *time.Timer                       // calls sendProgress; nil if the last commit has the current index
+	sentIndex      uint64                            // of the last commit
 	tenants        map[entity.Tenant]*tenancy.Tenant // as last sent
 	tenantsVersion uint64
 }
@@ -86,7 +83,7 @@ func (s *subscription) publish(index uint64, e *replica.Entry) {
 		return
 	}
 	var outcomes []*pb.PeerOutcome
-	urgent := false
+	urgent := e.Results.Revision == 0 && e.Outcomes == nil // Gateways resend their commands after a new leader's empty entry.
 	for i, encoded := range e.Outcomes {
 		events := s.filter(e.Results.Calls[i].Events)
 		if own := encoded.Router == s.gateway.id; own || events != nil {
@@ -103,38 +100,40 @@ func (s *subscription) publish(index uint64, e *replica.Entry) {
 	if e.Membership != nil {
 		s.sets = e.Membership.SetsOnly()
 	}
-	switch {
-	case urgent, s.sets != nil:
+	if urgent || s.sets != nil {
 		s.sendCommit()
-	case s.gateway.isNode && s.unsent == nil: // The next heartbeat carries the progress.
-	case s.progress == nil:
-		s.progress = time.AfterFunc(progressDelay, s.sendProgress)
 	}
 }
 
-// isUrgent reports whether a filtered event has recipients, or ends a device's access to a node's HTTP API.
+// isUrgent reports whether a filtered event can have recipients, or concerns the HTTP API of another set's node.
 func (s *subscription) isUrgent(e *entity.Event) bool {
-	return e.Audience.Users != nil || e.Audience.Subscribers || s.gateway.isNode && s.Sessions.SignedOutDevices(e) != nil
+	return e.Audience.Users != nil || e.Audience.Subscribers ||
+		s.gateway.isNode && (s.Sessions.ReachesBeyondAudience(e) || s.Sessions.ConcernsAllNodes(e))
 }
 
-func (s *subscription) sendProgress() {
+// queueProgress queues the unsent entries for the next heartbeat.
+func (s *subscription) queueProgress() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.sendCommit()
+	if s.index != s.sentIndex && !s.ended.Load() {
+		s.out.PutLazily(s.takeCommit())
+	}
 }
 
-// sendCommit queues a commit for the current index, with the unsent outcomes. The caller must hold s.mu.
+// sendCommit sends the unsent entries. The caller must hold s.mu.
 func (s *subscription) sendCommit() {
+	if commit := s.takeCommit(); !s.ended.Load() {
+		s.out.Put(commit)
+	}
+}
+
+// takeCommit returns a commit for the current index, with the unsent outcomes. The caller must hold s.mu.
+func (s *subscription) takeCommit() *clusterpb.Message {
 	commit := &clusterpb.Commit{Index: s.index, Revision: s.revision, Outcomes: s.unsent, Sets: s.sets}
+	s.sentIndex = s.index
 	s.unsent = nil
 	s.sets = nil
-	if s.progress != nil {
-		s.progress.Stop()
-		s.progress = nil
-	}
-	if !s.ended.Load() {
-		s.out.Put(&clusterpb.Message{Kind: &clusterpb.Message_Commit{Commit: commit}})
-	}
+	return &clusterpb.Message{Kind: &clusterpb.Message_Commit{Commit: commit}}
 }
 
 // gatewayOutcome returns an outcome with the given events. It includes the result if the call is the gateway's own.
@@ -161,13 +160,20 @@ func (s *subscription) filter(events []*entity.Event) (kept []*entity.Event) {
 		if e.Audience != nil {
 			audience = entity.Audience{Users: s.gateway.Online(e.Ref.Tenant, e.Audience.Users), Subscribers: e.Audience.Subscribers}
 		}
-		if audience.Users != nil || e.Audience != nil && s.Sessions.ReachesBeyondAudience(e) || s.gateway.isNode && s.Sessions.ConcernsAllNodes(e) {
+		if audience.Users != nil || s.needsWithoutUsers(e) {
 			narrowed := *e
 			narrowed.Audience = new(audience)
 			kept = append(kept, &narrowed)
 		}
 	}
 	return kept
+}
+
+// needsWithoutUsers reports whether the gateway needs an event that names none of its users.
+func (s *subscription) needsWithoutUsers(e *entity.Event) bool {
+	return e.Audience != nil && s.Sessions.ReachesBeyondAudience(e) ||
+		!s.staleCards && s.Sessions.AffectsCard(e) ||
+		s.gateway.isNode && s.Sessions.ConcernsAllNodes(e)
 }
 
 func (s *subscription) signal(signals []*entity.Event) {

@@ -15,8 +15,8 @@ type Sessions interface {
 	// ApplyRemotePresence applies a presence change from a peer. A user's joins and leaves on any one peer
 	// strictly alternate.
 	ApplyRemotePresence(entity.PresenceChange)
-	// RefreshCard reports that a user of another replica set may have come online or gone offline.
-	RefreshCard(t entity.Tenant, user string)
+	// RefreshCard reports that the profile card or the presence of a user may have changed.
+	RefreshCard(user entity.Ref)
 	// RefreshAllCards refreshes every subscribed profile, after updates may have been missed.
 	RefreshAllCards()
 	// SignalsLost notifies sessions that signals may have been dropped.
@@ -26,8 +26,11 @@ type Sessions interface {
 	// SignedOutDevices returns a predicate matching the devices that an event signs out, or nil if the
 	// event is not a sign-out.
 	SignedOutDevices(*entity.Event) func(device string) bool
-	// ReachesBeyondAudience reports whether an event can concern users who are not in its Audience.Users.
+	// ReachesBeyondAudience reports whether an event can concern sessions that are not known to be in its
+	// Audience.Users, apart from the cards that they show.
 	ReachesBeyondAudience(*entity.Event) bool
+	// AffectsCard reports whether an event may change the profile card of the user whose log it is in.
+	AffectsCard(*entity.Event) bool
 }
 
 // NodeSessions represents the clients and services of a node that receive events.

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"kith.example/actors/cluster/gossip"
 	"kith.example/actors/cluster/membership"
 	"kith.example/actors/cluster/replica"
@@ -67,35 +69,39 @@ func (c *client) shards() entity.ShardRange { return c.table.Load().shards.Range
 func (c *client) Commands() *replica.Router { return &c.router }
 func (c *client) PublishedRevision() uint64 { return c.revision.Load() }
 
-// CheckInterval is how often a client checks its feed and the leader.
+// CheckInterval is how often a client checks its feed and the leader while either does not work. Otherwise each
+// heartbeat of the feed causes a check, so that an idle process needs no wake-ups of its own.
 const CheckInterval = 100 * time.Millisecond
 
-// heartbeatInterval is how often a client sends a heartbeat to each node. It can be long, because no failover depends on it.
-const heartbeatInterval = time.Second
+// heartbeatInterval is the least time between a client's heartbeats, which makes it send one with every fourth check.
+// It can be long, because no failover depends on it.
+const heartbeatInterval = time.Second - gossip.HeartbeatInterval/2
 
 // run keeps the client connected until ctx is done.
 func (c *client) run(ctx context.Context) {
-	checks := time.NewTicker(CheckInterval)
-	heartbeats := time.NewTicker(heartbeatInterval)
-	defer checks.Stop()
-	defer heartbeats.Stop()
 	defer c.gate.release(true, FailUnreachable)
 	defer c.reads.refuse(true)
 	defer c.router.Refuse(true)
 	defer c.leader.stop()
-	for {
+	heartbeats := rate.Sometimes{Interval: heartbeatInterval}
+	for woken := false; ; {
 		c.updateLinks(ctx)
 		c.followLeader(ctx)
 		feedWorks := c.checkFeed()
 		c.checkContact(feedWorks)
 		c.checkGate(feedWorks)
+		heartbeats.Do(func() { c.broadcast(c.heartbeat().Message()) })
+		wait := CheckInterval
+		if woken && feedWorks && c.state.Load() == clientConnected {
+			wait = 2 * gossip.HeartbeatInterval
+		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-heartbeats.C:
-			c.broadcast(c.heartbeat().Message())
-		case <-checks.C:
+		case <-time.After(wait):
+			woken = false
 		case <-c.wake:
+			woken = true
 		}
 	}
 }

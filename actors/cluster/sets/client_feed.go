@@ -12,9 +12,11 @@ import (
 )
 
 const (
+	// responseTimeout is how long a node may be silent and still count as a better source of the feed.
+	responseTimeout = 3 * gossip.HeartbeatInterval
 	// feedTimeout is how long a feed may be silent, or stand still while another node is ahead, before the
-	// client subscribes elsewhere. Both can add up, and still take less time than an election.
-	feedTimeout = 2 * gossip.HeartbeatInterval
+	// client subscribes elsewhere. A feed may advance only with each heartbeat. An election takes longer.
+	feedTimeout = 4 * gossip.HeartbeatInterval
 	// stallPenalty is how long a client prefers other nodes after one's feed has stalled.
 	stallPenalty = 10 * time.Second
 )
@@ -48,11 +50,8 @@ func (c *client) checkFeed() (works bool) {
 	switch {
 	case f.link == nil:
 	case advances && f.link.responds(feedTimeout):
-		f.deadline = time.Now().Add(feedTimeout)
-		if c.gateway == nil { // A node's feed may advance only with each heartbeat.
-			f.deadline = f.deadline.Add(feedTimeout)
-		}
-	case time.Now().After(f.deadline) && slices.ContainsFunc(others, func(l *nodeLink) bool { return l.responds(feedTimeout) }):
+		f.deadline = f.link.lastMessage.Load().Add(feedTimeout)
+	case time.Now().After(f.deadline) && slices.ContainsFunc(others, func(l *nodeLink) bool { return l.responds(responseTimeout) }):
 		f.link.stalledAt = time.Now() // If no node responds, the client itself is overloaded, and a switch would add work.
 	}
 	if best := c.bestFeed(); best != nil && best != f.link {
@@ -75,7 +74,12 @@ func (c *client) bestFeed() *nodeLink {
 func (c *client) subscribe(l *nodeLink) {
 	previous := c.feed.link
 	c.feed = clientFeed{link: l, id: c.subscriptions.Add(1), index: c.publisher.Index, deadline: time.Now().Add(gossip.LivenessTimeout)}
-	req := &clusterpb.Subscribe{Id: c.feed.id, After: c.resumeIndex(), MinIndex: max(c.publisher.Index, c.reads.highestIndex())}
+	req := &clusterpb.Subscribe{
+		Id:         c.feed.id,
+		After:      c.resumeIndex(),
+		MinIndex:   max(c.publisher.Index, c.reads.highestIndex()),
+		StaleCards: c.gateway != nil,
+	}
 	c.feed.skipped = req.After == 0
 	c.reportOtherUsers(l)
 	l.out.Put(&clusterpb.Message{Kind: &clusterpb.Message_Subscribe{Subscribe: req}})
@@ -187,7 +191,11 @@ func (c *client) handleFeedMessage(m *clusterpb.Message) error {
 		}
 	case *clusterpb.Message_Presence:
 		if p := clusterpb.PresenceFromProto(m.Presence); p.Room == 0 {
-			c.Sessions.RefreshCard(p.Tenant, p.User)
+			c.Sessions.RefreshCard(entity.User(p.Tenant, p.User))
+		}
+	case *clusterpb.Message_StaleCards:
+		for user := range m.StaleCards.All() {
+			c.Sessions.RefreshCard(user)
 		}
 	case *clusterpb.Message_PresenceComplete: // A new subscription has missed signals and presence changes.
 		c.Sessions.SignalsLost()

@@ -201,7 +201,7 @@ func (c *client) handleHeartbeat(l *nodeLink, m *clusterpb.Message) error {
 		return transport.ErrNodeRemoved // It was lost before the set's recovery.
 	}
 	c.contract = h.SetContract
-	if before := l.heartbeat.Swap(&h); before == nil || before.Ready != h.Ready || before.Leader != h.Leader {
+	if before := l.heartbeat.Swap(&h); before == nil || before.Ready != h.Ready || before.Leader != h.Leader || l == c.feed.link {
 		c.checkNow()
 	}
 	if c.gateway != nil && c.set == 0 && h.Leader == h.ID && !h.Time.IsZero() {
