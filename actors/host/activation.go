@@ -269,10 +269,31 @@ func (c *Core) enqueue(a *Activation, it commitItem, now time.Duration) {
 		c.touch(s, a)
 	}
 	s.mu.Unlock()
-	if call := it.job.call; call != nil && call.Method.Deferrable && c.CommitDelay > 0 {
-		c.wakeLater(shardOf)
+	c.wakeFor(shardOf, &it)
+}
+
+// wakeFor starts a commit for an item in a shard's queue, now or within CommitDelay.
+func (c *Core) wakeFor(shard uint16, it *commitItem) {
+	if c.CommitDelay > 0 && it.deferrable() {
+		c.wakeLater(shard)
 	} else {
-		c.wake(shardOf)
+		c.wake(shard)
+	}
+}
+
+// deferrable reports whether nobody waits for an item's commit. For a deferrable tell, that includes its removal
+// from the outbox.
+func (it *commitItem) deferrable() bool {
+	deferrable := func(m *entity.Method) bool { return m != nil && m.Deferrable }
+	switch j := it.job; {
+	case it.removedTell != nil:
+		return deferrable(it.removedTell.Call.Method)
+	case j == nil:
+		return false
+	case j.tell != nil:
+		return j.clearsInbox || deferrable(j.tell.Call.Method)
+	default:
+		return j.call != nil && j.call.Method.Deferrable
 	}
 }
 

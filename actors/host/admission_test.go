@@ -127,3 +127,32 @@ func TestCommit_DeferrableWaitsForNextCommit(t *testing.T) {
 		}
 	}
 }
+
+func TestCommit_DeferrableTellStartsNone(t *testing.T) {
+	for deferrable, want := range map[bool]int{false: 3, true: 1} { // The command, the tell, and its removal.
+		n := newNode(t, func(c *Config) {
+			c.CommitDelay = time.Millisecond
+			c.Observe = func(_ *Activation, _ *Job, _ entity.Env, out *entity.Outcome) {
+				for _, tell := range out.Tells {
+					tell.Call.Method = new(*tell.Call.Method)
+					tell.Call.Method.Deferrable = deferrable
+				}
+			}
+		})
+		n.settle()
+		n.submit("teller", 1, Say("x"), To(2, Add("a")))
+		started := 0
+		for range 5 {
+			n.run()
+			if n.commit() {
+				started++
+				continue
+			}
+			n.pass(time.Millisecond)
+			n.commit()
+		}
+		if started != want || !n.Idle() {
+			t.Errorf("deferrable %v: %d commits started at once, want %d; idle: %v", deferrable, started, want, n.Idle())
+		}
+	}
+}

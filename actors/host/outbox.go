@@ -398,7 +398,7 @@ func (c *Core) push(shardOf uint16, it commitItem) {
 	s.mu.Lock()
 	s.queue = append(s.queue, it)
 	s.mu.Unlock()
-	c.wake(shardOf)
+	c.wakeFor(shardOf, &it)
 }
 
 // next delivers a pair's next tell after the previous one is durably removed. If there is none, it clears

@@ -271,8 +271,9 @@ type ConnectDeviceRequest struct {
 	PhoneNumber uint64 `protobuf:"varint,7,opt,name=phone_number,json=phoneNumber,proto3" json:"phone_number,omitempty"`
 	// True if this server issued the token. Such tokens belong to existing users, and never create one.
 	OwnToken      bool   `protobuf:"varint,8,opt,name=own_token,json=ownToken,proto3" json:"own_token,omitempty"`
-	NetworkType   string `protobuf:"bytes,9,opt,name=network_type,json=networkType,proto3" json:"network_type,omitempty"` // As reported by the app, such as "wifi", "cellular" or "ethernet".
-	Carrier       string `protobuf:"bytes,10,opt,name=carrier,proto3" json:"carrier,omitempty"`                           // The mobile carrier, as reported by the app.
+	NetworkType   string `protobuf:"bytes,9,opt,name=network_type,json=networkType,proto3" json:"network_type,omitempty"`      // As reported by the app, such as "wifi", "cellular" or "ethernet".
+	Carrier       string `protobuf:"bytes,10,opt,name=carrier,proto3" json:"carrier,omitempty"`                                // The mobile carrier, as reported by the app.
+	OpensSession  bool   `protobuf:"varint,11,opt,name=opens_session,json=opensSession,proto3" json:"opens_session,omitempty"` // True for a new socket, which makes the user online.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -375,6 +376,13 @@ func (x *ConnectDeviceRequest) GetCarrier() string {
 		return x.Carrier
 	}
 	return ""
+}
+
+func (x *ConnectDeviceRequest) GetOpensSession() bool {
+	if x != nil {
+		return x.OpensSession
+	}
+	return false
 }
 
 type ConnectDeviceResponse struct {
@@ -1477,7 +1485,7 @@ const file_actors_feature_identity_devices_devices_proto_rawDesc = "" +
 	"\frequirements\x18\x01 \x03(\x0e2\x14.kith.v1.RequirementR\frequirements\x12&\n" +
 	"\x0faccount_ends_at\x18\x02 \x01(\x03R\raccountEndsAt\x12#\n" +
 	"\rsuspended_for\x18\x03 \x01(\tR\fsuspendedFor\x12\x15\n" +
-	"\x06run_by\x18\x04 \x01(\tR\x05runBy\"\x99\x02\n" +
+	"\x06run_by\x18\x04 \x01(\tR\x05runBy\"\xbe\x02\n" +
 	"\x14ConnectDeviceRequest\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x0e\n" +
 	"\x02os\x18\x02 \x01(\tR\x02os\x12\x10\n" +
@@ -1490,7 +1498,8 @@ const file_actors_feature_identity_devices_devices_proto_rawDesc = "" +
 	"\town_token\x18\b \x01(\bR\bownToken\x12!\n" +
 	"\fnetwork_type\x18\t \x01(\tR\vnetworkType\x12\x18\n" +
 	"\acarrier\x18\n" +
-	" \x01(\tR\acarrier\"\xad\x01\n" +
+	" \x01(\tR\acarrier\x12#\n" +
+	"\ropens_session\x18\v \x01(\bR\fopensSession\"\xad\x01\n" +
 	"\x15ConnectDeviceResponse\x12!\n" +
 	"\fuser_created\x18\x01 \x01(\bR\vuserCreated\x12!\n" +
 	"\fdevice_added\x18\x02 \x01(\bR\vdeviceAdded\x12.\n" +

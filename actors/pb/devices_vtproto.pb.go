@@ -75,6 +75,7 @@ func (m *ConnectDeviceRequest) CloneVT() *ConnectDeviceRequest {
 	r.OwnToken = m.OwnToken
 	r.NetworkType = m.NetworkType
 	r.Carrier = m.Carrier
+	r.OpensSession = m.OpensSession
 	if len(m.unknownFields) > 0 {
 		r.unknownFields = make([]byte, len(m.unknownFields))
 		copy(r.unknownFields, m.unknownFields)
@@ -572,6 +573,16 @@ func (m *ConnectDeviceRequest) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.OpensSession {
+		i--
+		if m.OpensSession {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x58
 	}
 	if len(m.Carrier) > 0 {
 		i -= len(m.Carrier)
@@ -1720,6 +1731,9 @@ func (m *ConnectDeviceRequest) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.OpensSession {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2688,6 +2702,26 @@ func (m *ConnectDeviceRequest) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			}
 			m.Carrier = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OpensSession", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.OpensSession = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -1563,10 +1563,10 @@ const file_actors_feature_platform_directory_directory_proto_rawDesc = "" +
 	"\asettled\x18\x02 \x01(\x04R\asettled:5\x9a\xb5\x181\b\x89\t\x1a\x1dto enforce the app’s quotas0\x03@\x01J\x01\aR\x04listX\x01\"\x9a\x01\n" +
 	"\x11QuotaReservations\x124\n" +
 	"\apending\x18\x01 \x03(\v2\x1a.kith.v1.DirectoryPositionR\apending\x12\x18\n" +
-	"\asettled\x18\x02 \x01(\x04R\asettled:5\x9a\xb5\x181\b\x8a\t\x1a\x1dto enforce the app’s quotas0\x03@\x01J\x01\aR\x04listX\x012\x87\x06\n" +
+	"\asettled\x18\x02 \x01(\x04R\asettled:5\x9a\xb5\x181\b\x8a\t\x1a\x1dto enforce the app’s quotas0\x03@\x01J\x01\aR\x04listX\x012\x8a\x06\n" +
 	"\x0fTenantDirectory\x12Z\n" +
-	"\x06Counts\x12\x1f.kith.v1.DirectoryCountsRequest\x1a .kith.v1.DirectoryCountsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12S\n" +
-	"\x06Update\x12\x1c.kith.v1.UpdateBucketRequest\x1a\x1d.kith.v1.UpdateBucketResponse\"\f\x8a\xb5\x18\b\b\x04(\x010\x01@\x01\x12V\n" +
+	"\x06Counts\x12\x1f.kith.v1.DirectoryCountsRequest\x1a .kith.v1.DirectoryCountsResponse\"\r\x8a\xb5\x18\x06\b\x04(\x01@\x01\x90\x02\x01\x12V\n" +
+	"\x06Update\x12\x1c.kith.v1.UpdateBucketRequest\x1a\x1d.kith.v1.UpdateBucketResponse\"\x0f\x8a\xb5\x18\v\b\x04(\x010\x01@\x01\xc0\x01\x01\x12V\n" +
 	"\x04Read\x12\x1a.kith.v1.ReadBucketRequest\x1a\x1b.kith.v1.ReadBucketResponse\"\x15\x8a\xb5\x18\x0e\b\x04\x12\x06bucket(\x01@\x01\x90\x02\x01\x12V\n" +
 	"\fDescribeUser\x12\x1c.kith.v1.DescribeUserRequest\x1a\x13.kith.v1.ListedUser\"\x13\x8a\xb5\x18\f\b\x01\x12\x04user(\x01@\x01\x90\x02\x01\x12y\n" +
 	"\x14DescribeConversation\x12$.kith.v1.DescribeConversationRequest\x1a\x1b.kith.v1.ListedConversation\"\x1e\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id(\x01@\x01\x90\x02\x01\x12o\n" +

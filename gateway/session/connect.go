@@ -173,7 +173,15 @@ type clientInfo struct {
 }
 
 func (d *clientInfo) device() *pb.ConnectDeviceRequest {
-	return &pb.ConnectDeviceRequest{Model: d.Model, Os: d.OS, Sdk: d.SDK, App: d.App, NetworkType: d.NetworkType, Carrier: d.Carrier}
+	return &pb.ConnectDeviceRequest{
+		Model:        d.Model,
+		Os:           d.OS,
+		Sdk:          d.SDK,
+		App:          d.App,
+		NetworkType:  d.NetworkType,
+		Carrier:      d.Carrier,
+		OpensSession: true,
+	}
 }
 
 // parseClientInfo reads connect.data. If the client does not name its SDK there, the name and
@@ -250,14 +258,11 @@ func (a *connectAttempt) onRegistered(r entity.Result) {
 		a.hub.flush()
 		return
 	}
-	tooMany, came, ok := a.joinHub()
+	tooMany, ok := a.joinHub()
 	if !ok {
 		return
 	}
-	a.hub.broadcastPresence(a.caller)
-	if came {
-		a.hub.reportPresence(keyOf(a.caller))
-	}
+	a.hub.presenceChanged(a.caller)
 	if tooMany != nil {
 		tooMany.Disconnect(TooManySessions)
 	}
@@ -303,16 +308,15 @@ func (a *connectAttempt) clientPositions() map[entity.Ref]uint64 {
 	return heard
 }
 
-// joinHub registers the session with the hub. See Hub.register for tooMany and came. ok is false if the
+// joinHub registers the session with the hub. See Hub.register for tooMany. ok is false if the
 // session has closed.
-func (a *connectAttempt) joinHub() (tooMany *Session, came, ok bool) {
+func (a *connectAttempt) joinHub() (tooMany *Session, ok bool) {
 	a.mu.Lock() // Prevents a concurrent close from leaving the session in the index.
 	defer a.mu.Unlock()
 	if a.state != connecting {
-		return nil, false, false
+		return nil, false
 	}
-	tooMany, came = a.hub.register(a.Session)
-	return tooMany, came, true
+	return a.hub.register(a.Session), true
 }
 
 // onInitialPositions replies to the connect command after the positions were read.

@@ -85,7 +85,6 @@ func TestConnect(t *testing.T) {
 		fc.send(fc.connectCommand("ann", "c:5@2"))
 		fx.do() // The device and the session are registered.
 		fx.say(c, "before the positions are read")
-		fx.do() // Ann is reported as online.
 		fx.do() // The positions are read.
 		fx.say(c, "after, but before the answer")
 		fx.say(other, "in a conversation that the client does not know yet")

@@ -80,9 +80,7 @@ func NewHub(cfg Config) (*Hub, error) {
 	if h.connect == nil {
 		return nil, errors.New("the registry has no method " + connectMethod)
 	}
-	if err := h.presence.init(h.Registry); err != nil {
-		return nil, err
-	}
+	h.presence.init(h.Registry)
 	limits := h.Requests.Tenants.Limiter()
 	h.connections = limits.NewPool(limiter.Config{Name: "connections", Capacity: math.MaxInt32})
 	if err := h.cards.init(h.Registry, limits); err != nil {
@@ -235,15 +233,15 @@ func (u *userShard) appendAll(to []*Session) []*Session {
 }
 
 // register adds a session to the index. If the user exceeds max_sessions, tooMany is the evicted session,
-// which the caller must close. If came is true, the caller must report that the user is now online.
-func (h *Hub) register(s *Session) (tooMany *Session, came bool) {
+// which the caller must close.
+func (h *Hub) register(s *Session) (tooMany *Session) {
 	k := keyOf(s.caller)
 	u := h.shard(k)
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	all := append(slices.Clone(u.sessions[k].all), s)
 	if len(all) == 1 {
-		came = h.presence.markOnline(s.caller)
+		h.presence.markOnline(s.caller)
 	}
 	if len(all) > MaxSessions.Of(s.policy) {
 		old := sessionToEvict(all[:len(all)-1], s.caller.Device)
@@ -253,7 +251,7 @@ func (h *Hub) register(s *Session) (tooMany *Session, came bool) {
 	h.count.Add(int64(len(all) - len(u.sessions[k].all)))
 	h.Requests.AddConnections(s.caller.Tenant, len(all)-len(u.sessions[k].all))
 	u.sessions[k] = newUserSessions(all)
-	return tooMany, came
+	return tooMany
 }
 
 // sessionToEvict returns the index of the session to close when device exceeds the user's session limit.

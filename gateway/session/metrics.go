@@ -91,7 +91,7 @@ func newMetrics(cfg Config) *metrics {
 
 		watched:         counter("watches_total", "Successful subscribe commands."),
 		searches:        counter("holder_searches_total", "Scans of all sessions to build a conversation's subscriber index."),
-		presenceReports: counter("presence_changes_total", "Online status changes reported to user entities."),
+		presenceReports: counter("presence_changes_total", "Reports to user entities that they have gone offline."),
 		presenceFailed:  counter("presence_failures_total", "Online status reports that failed. Failures caused by overload are retried once."),
 
 		cardQueries: counter("people_reads_total", "User cards fetched for subscribed clients."),

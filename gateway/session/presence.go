@@ -1,62 +1,43 @@
 package session
 
 import (
-	"errors"
 	"math"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"google.golang.org/protobuf/reflect/protoreflect"
-
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 )
 
-// presenceMethod records whether a user is online.
-const (
-	presenceMethod = "Presence.Changed"
-	presenceField  = "online"
-)
+// presenceMethod records that a user has gone offline. Devices.Connect records the opposite.
+const presenceMethod = "Presence.Changed"
 
 // maxPresenceCalls limits the presence reports per Tick. A network outage can disconnect 100,000 users at
 // once, and reporting them is not urgent.
 const maxPresenceCalls = 250
 
-// presenceReporter reports online status to user entities. It holds only users with a scheduled or
-// in-flight report, so its size is bounded by the users who had a session within PresenceDelay.
-// Each user has at most one call in flight, which keeps reports in order.
+// presenceReporter reports to user entities that their last session has closed. It holds only users with a scheduled
+// or in-flight report, so its size is bounded by the users who had a session within PresenceDelay.
 type presenceReporter struct {
-	method *entity.Method               // nil if the presence feature is not registered
-	online protoreflect.FieldDescriptor // the request's online field
-	due    atomic.Int64                 // earliest scheduled report in Unix milliseconds, or 0 if none
+	method *entity.Method // nil if the presence feature is not registered
+	due    atomic.Int64   // earliest scheduled report in Unix milliseconds, or 0 if none
 
-	mu      sync.Mutex // guards the fields below
+	mu      sync.Mutex // guards updates and their fields
 	updates map[userKey]*presenceUpdate
 }
 
-// presenceUpdate is a pending report of one user's online status.
+// presenceUpdate is a pending report that a user is offline.
 type presenceUpdate struct {
 	caller   entity.Caller
-	reported bool  // whether the user was last reported as online
-	online   bool  // whether the user currently has a session
-	sent     bool  // the status in the in-flight report
 	inFlight bool  // a call is in progress
 	retry    bool  // the last report failed because of overload
-	at       int64 // when the next report is due, in Unix milliseconds
+	at       int64 // when the report is due, in Unix milliseconds
 }
 
-func (p *presenceReporter) init(r *entity.Registry) error {
+func (p *presenceReporter) init(r *entity.Registry) {
 	p.updates = map[userKey]*presenceUpdate{}
 	p.method = r.ByName(presenceMethod)
-	if p.method == nil {
-		return nil
-	}
-	p.online = p.method.New().ProtoReflect().Descriptor().Fields().ByName(presenceField)
-	if p.online == nil || p.online.Kind() != protoreflect.BoolKind || p.method.On != pb.Kind_USER {
-		return errors.New(presenceMethod + " must be a user method with a bool field named " + presenceField)
-	}
-	return nil
 }
 
 // Online reports whether a user has a session on any node, or had one and was not reported
@@ -71,45 +52,23 @@ func (h *Hub) onlineLocally(k userKey) bool { return len(h.sessions(k)) > 0 || h
 func (p *presenceReporter) lingers(k userKey) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	u := p.updates[k]
-	return u != nil && u.reported
+	return p.updates[k] != nil
 }
 
-// markOnline records that a user's first session has opened. If it returns true, the caller must call
-// reportPresence.
-func (p *presenceReporter) markOnline(caller entity.Caller) bool {
+// markOnline records that a user's first session has opened, which cancels a pending report.
+func (p *presenceReporter) markOnline(caller entity.Caller) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	k := keyOf(caller)
-	u := p.updates[k]
-	switch {
-	case u == nil:
-		p.updates[k] = &presenceUpdate{caller: caller, online: true, sent: true, inFlight: true}
-		return true
-	case u.reported && !u.inFlight:
-		delete(p.updates, k) // Cancel the pending offline report.
-	default:
-		u.online = true
-	}
-	return false
+	delete(p.updates, keyOf(caller))
 }
 
 // markOffline records that a user's last session has closed, and schedules the report for the given time.
 func (p *presenceReporter) markOffline(caller entity.Caller, at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	k := keyOf(caller)
-	u := p.updates[k]
-	switch {
-	case u == nil:
-		u = &presenceUpdate{caller: caller, reported: true}
-		p.updates[k] = u
-		p.schedule(u, at)
-	case !u.reported && !u.inFlight:
-		delete(p.updates, k) // Cancel the pending online report.
-	default:
-		u.online = false
-	}
+	u := &presenceUpdate{caller: caller}
+	p.updates[keyOf(caller)] = u
+	p.schedule(u, at)
 }
 
 // schedule sets the time at which u is reported. The caller holds mu.
@@ -131,24 +90,23 @@ func (h *Hub) Tick(now time.Time) (more bool) {
 		return false
 	}
 	due := h.presence.begin(now)
-	for _, k := range due {
-		h.reportPresence(k)
+	for _, u := range due {
+		h.reportOffline(u)
 	}
 	return len(due) == maxPresenceCalls
 }
 
-// begin returns the users whose reports are due, at most maxPresenceCalls.
-func (p *presenceReporter) begin(now time.Time) (due []userKey) {
+// begin returns the reports that are due, at most maxPresenceCalls.
+func (p *presenceReporter) begin(now time.Time) (due []*presenceUpdate) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	next := int64(math.MaxInt64)
-	for k, u := range p.updates {
+	for _, u := range p.updates {
 		switch {
 		case u.inFlight:
 		case u.at <= now.UnixMilli() && len(due) < maxPresenceCalls:
-			u.sent = u.online
 			u.inFlight = true
-			due = append(due, k)
+			due = append(due, u)
 		default:
 			next = min(next, u.at)
 		}
@@ -160,65 +118,42 @@ func (p *presenceReporter) begin(now time.Time) (due []userKey) {
 	return due
 }
 
-// reportPresence submits a user's presence report, which must already be marked as in flight.
-func (h *Hub) reportPresence(k userKey) {
-	call, ok := h.presence.call(k)
-	if !ok {
-		h.onPresenceResult(k, entity.Result{})
+// reportOffline submits a report that begin has returned.
+func (h *Hub) reportOffline(u *presenceUpdate) {
+	done := func(r entity.Result) {
+		if r.Err != nil {
+			h.metrics.presenceFailed.Inc()
+		}
+		h.presence.end(u, r.Err != nil && r.Err.Code == entity.Overloaded, h.Now().Add(h.PresenceDelay))
+		h.presenceChanged(u.caller)
+	}
+	method := h.presence.method
+	if method == nil {
+		done(entity.Result{})
 		return
 	}
 	h.metrics.presenceReports.Inc()
-	h.backend.Submit(call, func(r entity.Result) {
-		h.onPresenceResult(k, r)
-		h.broadcastPresence(call.Caller)
-	})
+	h.backend.Submit(&entity.Call{Method: method, To: u.caller.Ref(), Caller: u.caller, Req: method.New()}, done)
 }
 
-// call builds the Presence.Changed call for a user. ok is false if that method is not registered.
-func (p *presenceReporter) call(k userKey) (c *entity.Call, ok bool) {
-	if p.method == nil {
-		return nil, false
-	}
+// presenceChanged tells the other nodes and the subscribers of a user's card that the user may have come or gone.
+func (h *Hub) presenceChanged(user entity.Caller) {
+	h.broadcastPresence(user)
+	h.cards.markChanged(keyOf(user))
+}
+
+// end completes a report. One that was rejected because of overload is retried once, at the given time. Other errors
+// are permanent.
+func (p *presenceReporter) end(u *presenceUpdate, overloaded bool, later time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	u := p.updates[k]
-	req := p.method.New()
-	if u.sent {
-		req.ProtoReflect().Set(p.online, protoreflect.ValueOfBool(true))
-	}
-	return &entity.Call{Method: p.method, To: u.caller.Ref(), Caller: u.caller, Req: req}, true
-}
-
-func (h *Hub) onPresenceResult(k userKey, r entity.Result) {
-	if r.Err != nil {
-		h.metrics.presenceFailed.Inc()
-	}
-	refused := r.Err != nil && r.Err.Code == entity.Overloaded
-	if h.presence.end(k, refused, h.Now().Add(h.PresenceDelay)) {
-		h.reportPresence(k)
-	}
-	h.cards.markChanged(k)
-}
-
-// end completes a user's report, and returns true if another must be sent immediately. A report rejected
-// because of overload is retried once. Other errors are permanent and not retried.
-func (p *presenceReporter) end(k userKey, refused bool, later time.Time) (next bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	u := p.updates[k]
-	u.inFlight = false
-	u.retry = refused && !u.retry
-	if !u.retry {
-		u.reported = u.sent
-	}
-	switch {
-	case u.reported == u.online:
-		delete(p.updates, k)
-	case u.online && !u.retry: // The user reconnected while the offline report was in flight.
-		u.sent, u.inFlight = true, true
-		return true
-	default:
+	switch k := keyOf(u.caller); {
+	case p.updates[k] != u: // The user has reconnected.
+	case overloaded && !u.retry:
+		u.inFlight = false
+		u.retry = true
 		p.schedule(u, later)
+	default:
+		delete(p.updates, k)
 	}
-	return false
 }

@@ -10,17 +10,17 @@ import (
 	"kith.example/gateway/wire"
 )
 
-// presences returns a fixture, and a function that returns the presence changes reported to the backend.
+// presences returns a fixture, and a function that returns the users who were reported as offline.
 func presences(t *testing.T, answer func() *entity.Error) (fx *fixture, told func() []string) {
 	fx = newFixture(t)
 	var all []string
 	fx.reply = func(c *entity.Call) entity.Result {
 		req, ok := c.Req.(*pb.PresenceChangedRequest)
-		if !ok || c.To != c.Caller.Ref() {
+		if !ok || req.Online || c.To != c.Caller.Ref() {
 			t.Errorf("the call is %v to %v", c.Req, c.To)
 			return entity.Result{}
 		}
-		all = append(all, fmt.Sprint(c.Caller.User, " ", req.Online))
+		all = append(all, c.Caller.User)
 		return entity.Result{Reply: &pb.PresenceChangedResponse{}, Err: answer()}
 	}
 	return fx, func() []string {
@@ -45,7 +45,9 @@ func TestPresence(t *testing.T) {
 		fx, told := presences(t, always)
 		first, second := fx.open(wire.JSON), fx.open(wire.JSON)
 		first.connect("ann")
-		expect(t, told(), "ann true")
+		if req := fx.calls[0].Req.(*pb.ConnectDeviceRequest); !req.OpensSession {
+			t.Errorf("the device connected with %v", req)
+		}
 		second.connect("ann")
 		first.session.Closed()
 		fx.later(11)
@@ -57,7 +59,7 @@ func TestPresence(t *testing.T) {
 			t.Error("ann is not online before the first report")
 		}
 		fx.later(1)
-		expect(t, told(), "ann false")
+		expect(t, told(), "ann")
 		if fx.hub.Online(ann) || fx.hub.Online(entity.User(2, "ann")) || fx.hub.Online(entity.Conversation(1, ann.ID)) {
 			t.Error("a user is reported as online, but is not")
 		}
@@ -75,9 +77,9 @@ func TestPresence(t *testing.T) {
 			fc.session.Closed()
 			fx.later(9)
 		}
-		expect(t, told(), "ann true")
+		expect(t, told())
 		fx.later(1)
-		expect(t, told(), "ann false")
+		expect(t, told(), "ann")
 	})
 	t.Run("nothing is reported if no feature uses presence", func(t *testing.T) {
 		fx, told := presences(t, always)
@@ -98,52 +100,41 @@ func TestPresence(t *testing.T) {
 }
 
 func TestPresence_UnderLoad(t *testing.T) {
-	t.Run("changes during a report are reported in order", func(t *testing.T) {
+	t.Run("a session that comes and goes during a report gets its own", func(t *testing.T) {
 		fx, told := presences(t, always)
 		fc := fx.open(wire.JSON)
-		fc.send(fc.connectCommand("ann"))
-		fx.do() // The session is registered, and the report that ann is online is pending.
+		fc.connect("ann")
 		fc.session.Closed()
-		fx.later(20)
-		expect(t, told(), "ann true")
 		fx.later(10)
+		report := fx.work
+		fx.work = nil
 		fc = fx.open(wire.JSON)
-		fc.send(fc.connectCommand("ann"))
-		fx.work[0], fx.work[1] = fx.work[1], fx.work[0] // Ann reconnects before the backend handles her offline report.
-		expect(t, told(), "ann false", "ann true")
+		fc.connect("ann")
+		fc.session.Closed()
+		fx.work = report
+		expect(t, told(), "ann")
+		if !fx.hub.Online(entity.User(1, "ann")) {
+			t.Error("the first report has made ann offline")
+		}
+		fx.later(10)
+		expect(t, told(), "ann")
 	})
 	t.Run("after an overload, a report is repeated once", func(t *testing.T) {
-		busy := true
-		fx, told := presences(t, func() *entity.Error {
-			if busy {
-				return &entity.Error{Code: entity.Overloaded, Msg: "too many wait"}
-			}
-			return nil
-		})
-		fc := fx.open(wire.JSON)
-		fc.connect("ann")
-		expect(t, told(), "ann true")
-		fx.later(9)
-		expect(t, told())
-		fx.later(1)
-		expect(t, told(), "ann true")
-		fx.later(100)
-		expect(t, told())
-		fc.session.Closed()
-		fx.later(10)
-		expect(t, told(), "ann false")
-		busy = false
-		fx.later(10)
-		expect(t, told(), "ann false")
-	})
-	t.Run("a user who was online only during an overload is not reported", func(t *testing.T) {
 		fx, told := presences(t, func() *entity.Error { return &entity.Error{Code: entity.Overloaded, Msg: "too many wait"} })
 		fc := fx.open(wire.JSON)
 		fc.connect("ann")
-		expect(t, told(), "ann true")
 		fc.session.Closed()
+		fx.later(10)
+		expect(t, told(), "ann")
+		fx.later(9)
+		expect(t, told())
+		fx.later(1)
+		expect(t, told(), "ann")
 		fx.later(100)
 		expect(t, told())
+		if fx.hub.Online(entity.User(1, "ann")) {
+			t.Error("ann is still online")
+		}
 	})
 }
 

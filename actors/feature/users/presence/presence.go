@@ -10,6 +10,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
 	"kith.example/actors/entity"
 	"kith.example/actors/pb"
 	"kith.example/actors/policy"
@@ -19,6 +21,7 @@ import (
 // Feature implements the Presence service.
 var Feature = entity.Feature{Name: "presence", Parts: []entity.Part{
 	entity.Command(changed),
+	entity.AfterCommands(hookFor),
 	entity.Command(setStatus),
 }}
 
@@ -32,12 +35,31 @@ func changed(tx *entity.Tx, _ *pb.PresenceChangedRequest) (*pb.PresenceChangedRe
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
+	markSeen(tx)
+	return &pb.PresenceChangedResponse{}, nil
+}
+
+func hookFor(m *entity.Method) (entity.CommandHook, error) {
+	if _, ok := m.New().(*pb.ConnectDeviceRequest); ok {
+		return afterConnectDevice, nil
+	}
+	return nil, nil
+}
+
+// afterConnectDevice stores the start of a session, in case its server crashes before it can report the end.
+func afterConnectDevice(tx *entity.Tx, req proto.Message) error {
+	if req.(*pb.ConnectDeviceRequest).OpensSession && user.Required(tx) == nil {
+		markSeen(tx)
+	}
+	return nil
+}
+
+func markSeen(tx *entity.Tx) {
 	row := user.LastSeen.Edit(tx)
 	if at := tx.Now().Truncate(seenInterval).UnixMilli(); row.At != at {
 		row.At = at
 		user.LastSeen.Put(tx, row)
 	}
-	return &pb.PresenceChangedResponse{}, nil
 }
 
 func setStatus(tx *entity.Tx, req *pb.SetStatusRequest) (*pb.SetStatusResponse, error) {
