@@ -1,6 +1,8 @@
 package socket
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"crypto/tls"
 	"errors"
 	"net"
@@ -14,15 +16,23 @@ import (
 // cannot perform them without blocking. The goroutine starts only once the ClientHello has arrived, so
 // silent connections cost nothing. A semaphore limits concurrent handshake computation to leave CPU time
 // for connected clients.
+//
+// A client can send its first request right behind its last handshake message, and the loop cannot pause reading. If the
+// request outgrows maxHandshakeBuffer, the loop therefore waits for the handshake's last step, which needs no slot.
 type handshake struct {
 	net.Conn // the gnet connection, used only for its addresses
 	conn     *conn
 	cpuSlots chan struct{} // semaphore held while computing, but not while waiting for data
+	hasSlot  bool          // used only by the handshake's goroutine
+	urgent   chan struct{} // closed when the loop first waits for the handshake
+	hurry    sync.Once     // closes urgent
 
 	mu       sync.Mutex // guards the fields below
 	readable sync.Cond  // signaled when data arrives or the connection closes
+	progress sync.Cond  // signaled when data is read or the handshake is done
 	in       []byte     // received from the client, not read yet
 	out      []byte     // to be written to the client
+	greeted  bool       // the ServerHello was sent, so the certificate lookup and the signature are done
 	closed   bool       // the connection is closed
 	done     bool
 	err      error // valid once done is set
@@ -36,10 +46,23 @@ const (
 	// maxHelloBytes limits the size of the ClientHello. Browsers send about 2 KiB, including post-quantum
 	// keys.
 	maxHelloBytes = 8 << 10
-	// maxHandshakeBuffer limits the unread data buffered during a handshake. It covers TLS overhead and
-	// HTTP headers. feedHandshake allows extra room for a request body that follows immediately.
+	// maxHandshakeBuffer limits the unread data buffered during a handshake.
 	maxHandshakeBuffer = 16 << 10
+	// messageTypeServerHello is the first byte of a ServerHello or a HelloRetryRequest.
+	messageTypeServerHello = 2
+	// helloRandomOffset is the position of the random value in a record with a ServerHello. It follows the message's
+	// type, length and version.
+	helloRandomOffset = recordHeaderBytes + 1 + 3 + 2
 )
+
+// helloRetryRandom is the random value that marks a ServerHello as a HelloRetryRequest. See RFC 8446 §4.1.3.
+var helloRetryRandom = sha256.Sum256([]byte("HelloRetryRequest"))
+
+// isServerHello reports whether b starts with a record that holds a ServerHello, other than a HelloRetryRequest.
+func isServerHello(b []byte) bool {
+	return len(b) > helloRandomOffset && b[0] == recordTypeHandshake && b[recordHeaderBytes] == messageTypeServerHello &&
+		!bytes.HasPrefix(b[helloRandomOffset:], helloRetryRandom[:])
+}
 
 // feedHandshake passes received bytes to the TLS handshake, starting it if necessary. It returns the
 // number of bytes consumed.
@@ -47,11 +70,7 @@ func (c *conn) feedHandshake(b []byte) (n int, open bool) {
 	h, ok := c.pendingHandshake()
 	if ok {
 		h.feed(b)
-		room := wire.MaxSkippedBytes // Lets an oversized request get a proper error after the handshake.
-		if c.loop.server.overMemoryBudget() {
-			room = maxBytesUnderPressure
-		}
-		return len(b), h.unread() <= maxHandshakeBuffer+room
+		return len(b), h.makeRoom()
 	}
 	if len(b) > 0 && b[0] != recordTypeHandshake {
 		return len(b), c.refuse(&wire.UpgradeError{Status: wire.StatusBadRequest, Msg: "this address requires TLS: use https:// or wss://"})
@@ -66,8 +85,15 @@ func (c *conn) feedHandshake(b []byte) (n int, open bool) {
 	if len(b) < size {
 		return 0, true
 	}
-	h = &handshake{Conn: c.gnet, conn: c, cpuSlots: c.loop.server.handshakeSlots, in: append([]byte(nil), b...)}
+	h = &handshake{
+		Conn:     c.gnet,
+		conn:     c,
+		cpuSlots: c.loop.server.handshakeSlots,
+		urgent:   make(chan struct{}),
+		in:       bytes.Clone(b),
+	}
 	h.readable.L = &h.mu
+	h.progress.L = &h.mu
 	c.tls = &tlsState{Conn: tlsloop.Server(h, c.loop.server.cfg.TLS)}
 	go h.run(c.tls.Conn.Conn) // Exits when the handshake finishes or the connection closes.
 	return len(b), true
@@ -121,14 +147,31 @@ func (c *conn) advanceHandshake() {
 }
 
 func (h *handshake) run(t *tls.Conn) {
-	h.cpuSlots <- struct{}{}
+	h.acquireSlot()
 	err := h.perform(t)
-	<-h.cpuSlots
+	h.releaseSlot()
 	h.mu.Lock()
 	h.done = true
 	h.err = err
+	h.progress.Signal()
 	h.mu.Unlock()
 	h.wakeLoop()
+}
+
+// acquireSlot waits for a CPU slot, unless the loop is waiting for the handshake.
+func (h *handshake) acquireSlot() {
+	select {
+	case h.cpuSlots <- struct{}{}:
+		h.hasSlot = true
+	case <-h.urgent:
+	}
+}
+
+func (h *handshake) releaseSlot() {
+	if h.hasSlot {
+		h.hasSlot = false
+		<-h.cpuSlots
+	}
 }
 
 // perform runs the handshake and converts any panic to an error.
@@ -153,12 +196,12 @@ func (h *handshake) Read(b []byte) (int, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(h.in) == 0 && !h.closed {
-		<-h.cpuSlots
+		h.releaseSlot()
 		for len(h.in) == 0 && !h.closed {
 			h.readable.Wait()
 		}
 		h.mu.Unlock()
-		h.cpuSlots <- struct{}{}
+		h.acquireSlot()
 		h.mu.Lock()
 	}
 	if h.closed {
@@ -166,6 +209,7 @@ func (h *handshake) Read(b []byte) (int, error) {
 	}
 	n := copy(b, h.in)
 	h.in = h.in[n:]
+	h.progress.Signal()
 	return n, nil
 }
 
@@ -173,6 +217,7 @@ func (h *handshake) Read(b []byte) (int, error) {
 func (h *handshake) Write(b []byte) (int, error) {
 	h.mu.Lock()
 	h.out = append(h.out, b...)
+	h.greeted = h.greeted || isServerHello(b)
 	h.mu.Unlock()
 	h.wakeLoop()
 	return len(b), nil
@@ -184,6 +229,21 @@ func (h *handshake) feed(b []byte) {
 	defer h.mu.Unlock()
 	h.in = append(h.in, b...)
 	h.readable.Signal()
+}
+
+// makeRoom blocks until the unread data fits maxHandshakeBuffer or the handshake is done. It returns false if the excess
+// arrived before the ServerHello. No valid client sends it then, and the remaining steps are too slow to wait for.
+func (h *handshake) makeRoom() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for len(h.in) > maxHandshakeBuffer && !h.done {
+		if !h.greeted {
+			return false
+		}
+		h.hurry.Do(func() { close(h.urgent) })
+		h.progress.Wait()
+	}
+	return true
 }
 
 // unread returns how many received bytes the handshake has not read yet.

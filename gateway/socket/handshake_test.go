@@ -65,31 +65,70 @@ func (c *corkedConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-func TestTLS_LargeRequestRightAfterHandshake(t *testing.T) {
-	t.Parallel()
-	fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = serverTLS(t) })
-	fx.serve()
-	r := fx.bare(fx.server.Addr(HTTP))
-	socket := &corkedConn{Conn: r.Conn, sends: 1}
-	r.encrypt(socket, clientTLS)
-	// The request exceeds the size limit, and the client must receive that error.
-	const size = 10 * wire.MaxMessageBytes
-	r.write(fmt.Appendf(nil, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", size, make([]byte, size)))
-	// Occupy all handshake slots, so that the whole request arrives before the handshake completes.
+// occupyHandshakeSlots makes every handshake wait for the CPU until the test ends.
+func (fx *fixture) occupyHandshakeSlots(t *testing.T) {
 	for range cap(fx.server.handshakeSlots) {
 		fx.server.handshakeSlots <- struct{}{}
 	}
-	sent := socket.kept.Len()
-	before := fx.count("bytes_in_total")
-	if _, err := socket.kept.WriteTo(socket.Conn); err != nil {
-		t.Fatal(err)
+	t.Cleanup(func() {
+		for range cap(fx.server.handshakeSlots) {
+			<-fx.server.handshakeSlots
+		}
+	})
+}
+
+func TestTLS_LargeRequestRightAfterHandshake(t *testing.T) {
+	t.Parallel()
+	for name, budget := range map[string]int{"enough memory": defaultMaxUnauthenticatedBytes, "memory pressure": 1} {
+		t.Run(name, func(t *testing.T) {
+			fx := newFixture(t, withHTTP, func(c *Config) {
+				c.TLS = serverTLS(t)
+				c.MaxUnauthenticatedBytes = budget
+			})
+			fx.serve()
+			r := fx.bare(fx.server.Addr(HTTP))
+			socket := &corkedConn{Conn: r.Conn, sends: 1}
+			r.encrypt(socket, clientTLS)
+			const size = 3 * wire.MaxSkippedBytes
+			r.write(fmt.Appendf(nil, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", size, make([]byte, size)))
+			fx.occupyHandshakeSlots(t)
+			if _, err := socket.kept.WriteTo(socket.Conn); err != nil {
+				t.Fatal(err)
+			}
+			if status := r.response(); status != 200 {
+				t.Errorf("status = %d, want 200", status)
+			}
+		})
 	}
-	waitFor(t, "the request", func() bool { return int(fx.count("bytes_in_total")-before) == sent })
-	for range cap(fx.server.handshakeSlots) {
-		<-fx.server.handshakeSlots
-	}
-	if status := r.response(); status != 200 {
-		t.Errorf("status = %d, want 200", status)
+}
+
+func TestTLS_ExcessDataDoesNotSkipQueueForKeyExchange(t *testing.T) {
+	t.Parallel()
+	for name, retry := range map[string]bool{"first ClientHello": false, "after a HelloRetryRequest": true} {
+		t.Run(name, func(t *testing.T) {
+			fx := newFixture(t, func(c *Config) {
+				c.HandshakeTimeout = time.Hour
+				c.TLS = serverTLS(t).Clone()
+				c.TLS.CurvePreferences = []tls.CurveID{tls.CurveP521} // Clients send no key share for it at first.
+			})
+			r := fx.bare(fx.server.Addr(WebSocket))
+			if !retry {
+				fx.occupyHandshakeSlots(t)
+			}
+			r.write(firstMessage(t))
+			if retry {
+				if _, err := r.in.Peek(1); err != nil {
+					t.Fatal(err)
+				}
+				fx.occupyHandshakeSlots(t)
+			}
+			waitFor(t, "the connection", func() bool { return fx.server.Connections() == 1 })
+			r.write(make([]byte, maxHandshakeBuffer+1))
+			waitFor(t, "the connection to close", func() bool { return fx.server.Connections() == 0 })
+			if n := fx.count("tls_handshakes_failed_total"); n != 0 {
+				t.Error("the handshake read the data without a slot")
+			}
+		})
 	}
 }
 
