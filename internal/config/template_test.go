@@ -33,10 +33,10 @@ var configSources = []string{
 	"../llm/client.go", "../../storage/objects/s3.go", "../../actors/cluster/membership/settings.go", "../backup/config.go", "../../gateway/httpapi/tiles.go",
 }
 
-// documented returns each field's doc comment, keyed by "package.Type.Field", and its TOML key, keyed by field name.
-func documented(t *testing.T) (comments, keys map[string]string) {
+// documented returns each field's doc comment, keyed by "package.Type.Field".
+func documented(t *testing.T) map[string]string {
 	t.Helper()
-	comments, keys = map[string]string{}, map[string]string{}
+	comments := map[string]string{}
 	for _, path := range configSources {
 		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments|parser.SkipObjectResolution)
 		must(t, err)
@@ -53,21 +53,18 @@ func documented(t *testing.T) (comments, keys map[string]string) {
 				if f.Tag == nil || !strings.Contains(f.Tag.Value, "toml:") {
 					continue
 				}
-				tag := reflect.StructTag(strings.Trim(f.Tag.Value, "`"))
 				for _, name := range f.Names {
 					comments[file.Name.Name+"."+spec.Name.Name+"."+name.Name] = f.Doc.Text()
-					keys[name.Name] = tag.Get("toml")
 				}
 			}
 			return false
 		})
 	}
-	return comments, keys
+	return comments
 }
 
 // template writes the file that `kith config init` prints.
 func template(t *testing.T) string {
-	comments, keys := documented(t)
 	var b strings.Builder
 	b.WriteString(`# Kith server configuration. Every setting is listed with its default value;
 # uncomment a line to change it. Run "kith config check FILE" to validate it.
@@ -109,45 +106,48 @@ func template(t *testing.T) string {
 # Settings that end in _bytes accept a number or a size such as "256MiB".
 
 `)
-	w := templateWriter{&b, comments, keys}
+	w := templateWriter{&b, documented(t)}
 	w.section(reflect.TypeFor[Config](), sectionOf(reflect.ValueOf(Default()), ""))
 	return b.String()
 }
 
 type templateWriter struct {
-	b              *strings.Builder
-	comments, keys map[string]string
+	b        *strings.Builder
+	comments map[string]string
 }
 
-var goName = regexp.MustCompile(`\b[A-Z][A-Za-z0-9]+\b`)
+// goName matches a possible field name, and the words that mark it as one.
+var goName = regexp.MustCompile(`\b([A-Z][A-Za-z0-9]+)\b(\s+is\s+set)?`)
 
-// about writes text as a TOML comment, replacing Go field names with their TOML keys.
-func (w templateWriter) about(text string) {
-	text = goName.ReplaceAllStringFunc(text, func(name string) string {
-		if key, ok := w.keys[name]; ok && key != "-" && !plainWords[name] {
-			return key
+// about writes the comment on a field of a struct as a TOML comment. It replaces the names of that struct's fields with
+// their TOML keys.
+func (w templateWriter) about(of reflect.Type, text string) {
+	text = goName.ReplaceAllStringFunc(text, func(found string) string {
+		parts := goName.FindStringSubmatch(found)
+		name, isSet := parts[1], parts[2]
+		field, _ := of.FieldByName(name)
+		key := field.Tag.Get("toml")
+		if key == "" || key == "-" || plainWords[name] && isSet == "" {
+			return found
 		}
-		return name
+		return key + isSet
 	})
 	for _, line := range WrapText(text, commentWidth) {
 		fmt.Fprintf(w.b, "# %s\n", line)
 	}
 }
 
-// plainWords lists the field names that about must not replace, because comments also use them as ordinary words.
+// plainWords lists the field names that comments also use as ordinary words. They name a field only before "is set".
 var plainWords = map[string]bool{
-	"HTTP":    true,
-	"TCP":     true,
-	"TLS":     true,
-	"WS":      true,
-	"JWKS":    true,
-	"Name":    true,
-	"Level":   true,
-	"Format":  true,
-	"Storage": true,
-	"Log":     true,
-	"Keys":    true,
-	"Policy":  true,
+	"HTTP": true,
+	"ID":   true,
+	"JWKS": true,
+	"S3":   true,
+	"TCP":  true,
+	"TLS":  true,
+	"URL":  true,
+	"Web":  true,
+	"WS":   true,
 }
 
 // section writes a section and its subsections. Policy keys are written by policyTemplate.
@@ -158,7 +158,7 @@ func (w templateWriter) section(of reflect.Type, s section) {
 	for _, v := range s.values {
 		if text := w.comments[of.String()+"."+v.field.Name]; text != "" {
 			w.b.WriteByte('\n')
-			w.about(strings.Replace(text, v.field.Name+" ", v.name+" ", 1))
+			w.about(of, strings.Replace(text, v.field.Name+" ", v.name+" ", 1))
 		}
 		fmt.Fprintf(w.b, "#%s = %s\n", v.name, v.toml())
 	}
@@ -190,6 +190,14 @@ func TestTemplate_MatchesCode(t *testing.T) {
 	}
 	if configInit != want {
 		t.Error("template.toml is not what the comments and defaults of the code say: go test ./internal/config -run TestTemplate -rewrite")
+	}
+}
+
+func TestTemplate_KeepsCaseOfOrdinaryWords(t *testing.T) {
+	prose := strings.ReplaceAll(configInit, "\n# ", " ")
+	lowered := regexp.MustCompile(`(?i:\b(the|a|an) )(url|s3|livekit|key id)\b|[a-z]\. (from|operator) |JSON web`)
+	if found := lowered.FindAllString(prose, -1); found != nil {
+		t.Errorf("the template has lowercased words: %q", found)
 	}
 }
 
