@@ -24,7 +24,7 @@ import (
 
 // AdminFlags select the server that an operator command connects to.
 type AdminFlags struct {
-	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file, used to find the internal address and data directory. Default: $$KITH_CONFIG."`
+	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file, used to find the internal address and data directory. Default: $$KITH_CONFIG, or /etc/kith/kith.toml if nothing else selects a server."`
 	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Server data directory (data_dir). The command fails if the server uses a different directory."`
 	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
 	Addr    string   `placeholder:"HOST:PORT" help:"Internal address of the server (listen.internal; default: 127.0.0.1:8002)."`

@@ -43,7 +43,7 @@ type ImportCmd struct {
 	Report        string   `placeholder:"FILE" help:"Write every skipped item and warning to this file, as JSON Lines."`
 	JSON          bool     `name:"json" help:"Print the result as one line of JSON."`
 
-	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file, used to find the address and data directory. Default: $$KITH_CONFIG."`
+	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file, used to find the address and data directory. Default: $$KITH_CONFIG, or /etc/kith/kith.toml if nothing else selects a server."`
 	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Server data directory (data_dir; default: data)."`
 	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
 	Addr    string   `placeholder:"URL" help:"Server URL, such as https://chat.example.com. Default: the configured local address."`

@@ -22,7 +22,7 @@ import (
 
 // TokenCmd issues a user token.
 type TokenCmd struct {
-	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file. Default: $$KITH_CONFIG."`
+	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Server configuration file. Default: $$KITH_CONFIG, or /etc/kith/kith.toml if nothing else selects a server."`
 	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Server data directory (data_dir; default: data)."`
 	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Override a configuration setting. Can be repeated."`
 
