@@ -14,7 +14,7 @@ var rewrite = flag.Bool("rewrite", false, "regenerate docs/README.md")
 // repositoryIndex is the index for readers of the repository. A server generates its own index.
 const repositoryIndex = "README.md"
 
-const indexHeader = `<!-- Generated from chapters in docsite.go: go test ./internal/docsite -run TestIndex -rewrite -->
+const indexHeader = `<!-- Generated from chapters.go: go test ./internal/docsite -run TestIndex -rewrite -->
 
 # Kith documentation
 
