@@ -300,6 +300,10 @@ func (c *Chat) flush() error {
 		events = append(events, event)
 	}
 	result, err := d.sendEvents(0, events)
+	if s.Removed && hasReason(err, "server_key_only") { // A read-only chat ends only here. A later close would delete the peer's copy.
+		c.endSecret()
+		return nil
+	}
 	if ignoreRefusal(err) != nil {
 		return err
 	}

@@ -246,3 +246,30 @@ func TestSend_IsBlockedUntilSecretChatIsAccepted(t *testing.T) {
 		t.Errorf("a repeated request has the seq %d, want %d", again, seq)
 	}
 }
+
+func TestClearHistory_EndsReadOnlySecretChatOnlyHere(t *testing.T) {
+	t.Parallel()
+	newPhone := startServer(t)
+	ann := newPhone("ann")
+	bob := newPhone("bob")
+	secret := startSecretChat(ann, bob)
+	awaitAccepted(ann, bob, secret)
+	ann.send(secret, "hello")
+	ann.sync()
+	bob.sync()
+
+	ann.refusals = map[string]error{"Mailbox.Send": &transport.Error{Code: "denied", Reason: "server_key_only"}}
+	ann.call("Messages.ClearHistory", &api.ClearHistoryRequest{RequestId: "end", ConversationId: secret, DeleteChat: true}, nil)
+	ann.sync()
+	ann.refusals = nil
+	ann.ahead += time.Hour
+	ann.sync()
+	bob.sync()
+	var kept []string
+	for id := range bob.chats {
+		kept = append(kept, bob.texts(id)...)
+	}
+	if !slices.Contains(kept, "hello") {
+		t.Errorf("the peer has %q, want the message", kept)
+	}
+}

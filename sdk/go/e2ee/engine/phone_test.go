@@ -40,6 +40,7 @@ type phone struct {
 	stepsLeft int // if positive, the engine is killed after this many steps
 	isFull    bool
 	tamper    func(method string, response []byte) []byte
+	refusals  map[string]error // by method, instead of the server's answer
 }
 
 var errKilled = errors.New("the engine was killed")
@@ -130,6 +131,9 @@ func (p *phone) perform(out *pb.Output) (answer *pb.Answer, err error) {
 	switch out := out.Type.(type) {
 	case *pb.Output_Call:
 		p.sent = append(p.sent, out.Call.Body)
+		if err := p.refusals[out.Call.Method]; err != nil {
+			return answer, err
+		}
 		answer.Body, err = p.server.Post(p.t.Context(), out.Call.Method, "application/protobuf", out.Call.Body)
 		if err == nil && p.tamper != nil {
 			answer.Body = p.tamper(out.Call.Method, answer.Body)

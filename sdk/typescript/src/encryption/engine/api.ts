@@ -224,7 +224,10 @@ export interface EngineApi {
    * `block` says what it is waiting for. It fails with `peer_has_no_device` for the user's own ID.
    */
   startSecretChat(user: string): Promise<number>;
-  /** Ends a secret chat, deletes its messages on both devices, and removes it from this device's chat list. */
+  /**
+   * Ends a secret chat, deletes its messages on both devices, and removes it from this device's chat list. If the policy
+   * forbids writing in secret chats, the other device keeps its messages.
+   */
   closeSecretChat(chat: number): Promise<void>;
   setTimer(chat: number, seconds: number): Promise<void>;
   /** Uncovers a photo or video, which starts its timer. */

@@ -3,7 +3,7 @@
 import type { SendBlock } from './api.ts';
 import type { Context, Device, SecretChat } from './context.ts';
 import { randomId } from './crypto.ts';
-import { EngineError, ignoreRefusal } from './errors.ts';
+import { EngineError, hasReason, ignoreRefusal } from './errors.ts';
 import { backoff, day, minute, second } from './jobs.ts';
 import type { Olm, Outgoing } from './olm.ts';
 import { tagOf } from './secret-mute.ts';
@@ -96,8 +96,14 @@ async function deliver(ctx: Context, olm: Olm, chat: SecretChat) {
   if (secret.state !== 'open' && Date.now() - secret.since > answerTimeout) return endChat(ctx, chat);
   if (secret.removed && (!secret.device || secret.acked === secret.queued)) return endChat(ctx, chat);
   if (ctx.peers.get(chat.peer)?.changed) return revealInvitation(ctx, chat); // Accepting the identity schedules this again.
-  if (secret.state === 'inviting') await invite(ctx, olm, chat);
-  else if (secret.device) await sendQueued(ctx, olm, chat, secret.device);
+  try {
+    if (secret.state === 'inviting') await invite(ctx, olm, chat);
+    else if (secret.device) await sendQueued(ctx, olm, chat, secret.device);
+  } catch (error) {
+    // A read-only chat ends only on this device. A later `close` would delete the peer's copy.
+    if (!secret.removed || !hasReason(error, 'server_key_only')) throw error;
+    await endChat(ctx, chat);
+  }
 }
 
 /** revealInvitation lists an invitation from a changed identity, because it waits until the user accepts that. */
