@@ -49,6 +49,7 @@ func expireOldest(tx *entity.Tx, last Position) {
 	for _, what := range []mark{markGone, markMentioned} {
 		bitmaps.DeleteRange(tx, markKey(0, what, 0), markKey(0, what, (last.Ordinal+1)/markBlock))
 	}
+	bitmaps.DeleteRange(tx, authoredKey(0, 0), authoredKey((last.Ordinal+1)/markBlock, 0))
 	HiddenCounts.DeleteRange(tx, pb.HiddenCountKey{}, pb.HiddenCountKey{Seq: last.Seq + 1})
 }
 

@@ -16,14 +16,16 @@ const (
 	// cause 100,000 push notifications.
 	mentionAllInterval = 10 * time.Minute
 
-	// maxCheckedMentions limits the unread mentions of all members whose authors one count looks up. Each lookup is a
-	// binary search of the log.
+	// maxCheckedMentions limits the authors that one count looks up in the log, with a binary search each. Only
+	// mentions that were stored without markAuthored need that.
 	maxCheckedMentions = 32
+
+	// authorBits is the number of low bits that hold the author in the block of an authoredKey.
+	authorBits = 32
 )
 
 // MentionsAll reports whether a message mentions all members. It returns false for a forwarded message, and
-// outside groups. Such a message sets one bit in a bitmap that all members share, instead of a row per member. It
-// therefore counts as an unread mention even for a member who has blocked the sender.
+// outside groups. Such a message sets bits in bitmaps that all members share, instead of a row per member.
 func MentionsAll(v entity.Viewer, sent *pb.MessageSent) bool {
 	return slices.ContainsFunc(TextOf(sent.GetContent()).GetEntities(), func(e *pb.TextEntity) bool { return e.Type == mentionAll }) &&
 		sent.Forwarded == nil && Of(v).GetType() == pb.Conversation_GROUP
@@ -44,6 +46,23 @@ func AuthorizeMentionAll(tx *entity.Tx) error {
 	return nil
 }
 
+// SetMentionedAll records whether a message mentions all members.
+func SetMentionedAll(tx *entity.Tx, message *entity.Event, on bool) {
+	var author uint32
+	if message.By != "" {
+		author = lookupMember(tx, tx.Person(message.By)).GetNumber()
+	}
+	ordinal := message.Ordinal()
+	setMark(tx, 0, markMentioned, ordinal, on)
+	setBit(tx, authoredKey(ordinal/markBlock, author), ordinal, on)
+}
+
+// authoredKey returns the key of one author's mentions of all members in a block. Keys sort by block, so that one range
+// covers the unread or expired messages of all authors.
+func authoredKey(block uint64, author uint32) pb.MessageBitmapKey {
+	return markKey(0, markAuthored, block<<authorBits|uint64(author))
+}
+
 // CallerUnread is like Unread for the caller, whose row is me. It does not count a mention of all members by a user
 // whom the caller has blocked. A large group has too many members to ask for their blocks when the message is sent.
 func CallerUnread(v *entity.View, me *pb.Member, read Position) (unread, mentions uint32) {
@@ -54,8 +73,8 @@ func CallerUnread(v *entity.View, me *pb.Member, read Position) (unread, mention
 	return unread, mentions - min(mentions, countBlockedMentions(v, me, read))
 }
 
-// countBlockedMentions returns how many of the caller's unread mentions of all members are by blocked users. If the
-// caller has blocked anyone, that includes all but the newest maxCheckedMentions.
+// countBlockedMentions returns how many of the caller's unread mentions of all members are by blocked users. It
+// considers the newest MaxUnread. Of those without markAuthored, all but the newest maxCheckedMentions count as blocked.
 func countBlockedMentions(v *entity.View, me *pb.Member, read Position) (n uint32) {
 	ordinals := unreadMentionsOfAll(v, me, read)
 	if len(ordinals) == 0 {
@@ -66,13 +85,45 @@ func countBlockedMentions(v *entity.View, me *pb.Member, read Position) (n uint3
 	if len(blocked) == 0 {
 		return 0
 	}
-	unchecked := max(0, len(ordinals)-maxCheckedMentions)
-	for _, ordinal := range ordinals[unchecked:] {
-		if e := messageWithOrdinal(v, ordinal, read); e != nil && e.By != "" && slices.Contains(blocked, v.Person(e.By).Number) {
+	isBlocked := func(id string) bool { return id != "" && slices.Contains(blocked, v.Person(id).Number) }
+	ordinals = ordinals[max(0, len(ordinals)-MaxUnread):]
+	known, byBlocked := readAuthored(v, ordinals[0], isBlocked)
+	checked := 0
+	for _, ordinal := range slices.Backward(ordinals) {
+		switch {
+		case byBlocked.has(ordinal):
 			n++
+		case known.has(ordinal):
+		case checked == maxCheckedMentions:
+			n++
+		default:
+			checked++
+			if e := messageWithOrdinal(v, ordinal, read); e != nil && isBlocked(e.By) {
+				n++
+			}
 		}
 	}
-	return n + uint32(unchecked)
+	return n
+}
+
+// readAuthored returns the mentions of all members that have markAuthored, starting at the block of the ordinal from, and
+// those among them whose author matches. It looks up each author once.
+func readAuthored(v *entity.View, from uint64, matches func(userID string) bool) (all, matching marks) {
+	all = marks{}
+	matching = marks{}
+	authors := map[uint32]bool{}
+	for key, row := range bitmaps.ScanRange(v, authoredKey(from/markBlock, 0), markKey(0, markAuthored+1, 0)) {
+		block := key.Block >> authorBits
+		author := uint32(key.Block)
+		if _, ok := authors[author]; !ok {
+			authors[author] = matches(name(v, author))
+		}
+		all.add(block, row.Bits)
+		if authors[author] {
+			matching.add(block, row.Bits)
+		}
+	}
+	return all, matching
 }
 
 // messageWithOrdinal returns the message with the given ordinal, which must exist and follow after.

@@ -49,6 +49,7 @@ type mark uint32
 const (
 	markGone      mark = 1
 	markMentioned mark = 2
+	markAuthored  mark = 3 // mentions of all members, by author; see authoredKey
 )
 
 // Position is the position of a message in a log. The zero value is the start of the log.
@@ -170,8 +171,7 @@ func unreadMentionsOfAll(v *entity.View, m *pb.Member, read Position) (ordinals 
 	return ordinals
 }
 
-// SetMentioned records whether the message with the given ordinal mentions a member. Member 0 stands for
-// all members.
+// SetMentioned records whether the message with the given ordinal mentions a member.
 func SetMentioned(tx *entity.Tx, member uint32, ordinal uint64, on bool) {
 	setMark(tx, member, markMentioned, ordinal, on)
 }
@@ -198,7 +198,11 @@ func markKey(member uint32, what mark, block uint64) pb.MessageBitmapKey {
 }
 
 func setMark(tx *entity.Tx, member uint32, what mark, ordinal uint64, on bool) {
-	key := markKey(member, what, ordinal/markBlock)
+	setBit(tx, markKey(member, what, ordinal/markBlock), ordinal, on)
+}
+
+// setBit changes an ordinal's bit in the row of its block.
+func setBit(tx *entity.Tx, key pb.MessageBitmapKey, ordinal uint64, on bool) {
 	row := bitmaps.Edit(tx, key)
 	at := int(ordinal % markBlock / 8)
 	bit := byte(1) << (ordinal % 8)
@@ -233,7 +237,7 @@ type marks map[uint64]*[markBlock / 8]byte
 func readMarks(v *entity.View, member uint32, after, through uint64, gone, mentioned marks) {
 	first := (after + 1) / markBlock
 	last := through / markBlock
-	for key, row := range bitmaps.ScanRange(v, markKey(member, markGone, first), pb.MessageBitmapKey{Member: member + 1}) {
+	for key, row := range bitmaps.ScanRange(v, markKey(member, markGone, first), markKey(member, markAuthored, 0)) {
 		switch {
 		case key.Block < first || key.Block > last:
 		case mark(key.Mark) == markGone:

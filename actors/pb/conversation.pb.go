@@ -2120,6 +2120,9 @@ func (x *HiddenCount) GetErasedByAll() bool {
 //
 // Mark 1 is the set of deleted messages, and mark 2 is the set of messages that mention the member. Member
 // 0 stands for all members. A member's blocks are deleted once they are fully read.
+//
+// Mark 3 exists only for member 0. It is the set of one author's messages that mention all members, and its
+// key's block is 2³²·b plus the author's member number.
 type MessageBitmap struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Bits          []byte                 `protobuf:"bytes,1,opt,name=bits,proto3" json:"bits,omitempty"`

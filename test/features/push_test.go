@@ -469,8 +469,8 @@ func TestPush_MentionAll(t *testing.T) {
 		p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: 9000000000000", p.group)
 		seq := p.run("ann", "Messages.Send", send, p.group).(*pb.SendResponse).Seq
 		p.want("muted", "Garden|Ann Lee: @all")
-		if n := p.CountRows("MessageBitmap"); n != 1 {
-			t.Errorf("got %d bitmap rows, want one for all members", n)
+		if n := p.CountRows("MessageBitmap"); n != 2 {
+			t.Errorf("got %d bitmap rows, want one for all members and one for the author", n)
 		}
 		p.revoke(p.group, seq)
 		p.WaitAndSettle(time.Second)

@@ -101,9 +101,10 @@ func setMentions(tx *entity.Tx, seq uint64, named []*pb.Member, all bool) error 
 	for _, m := range named {
 		members = append(members, m.Number)
 	}
-	ordinal := tx.Event(seq).Ordinal()
+	message := tx.Event(seq)
+	ordinal := message.Ordinal()
 	if all != old.GetAll() {
-		conversation.SetMentioned(tx, 0, ordinal, all)
+		conversation.SetMentionedAll(tx, message, all)
 	}
 	for _, number := range old.GetMembers() {
 		if !slices.Contains(members, number) {
