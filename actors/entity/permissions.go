@@ -25,8 +25,8 @@ var permissions = [...]struct {
 		About: "lets users and bots join, leave and dissolve chats, invite and remove members, create invite links and assign roles. If false, only server keys can.",
 	}), errServerKeyOnly.With("users_change_members")},
 	pb.Op_CHANGE_PROFILES: {policy.NewBool("users_change_profiles", true, policy.Setting[bool]{Profiles: offInEmbedded,
-		About: "lets users and bots change their profile, username and status, member titles, and a chat's name, photo and details. If false, only server keys can, " +
-			"so users cannot sign up with a username either.",
+		About: "lets users and bots change their profile, username and status, member titles, and a chat's name, photo and details. If false, only server keys can. " +
+			"With password_sign_up, users still choose a username when they sign up.",
 	}), errServerKeyOnly.With("users_change_profiles")},
 }
 

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"fmt"
 	"io"
 	"maps"
 	"os"
@@ -52,6 +53,30 @@ func TestInit_EveryProfileStartsWithoutWarnings(t *testing.T) {
 		if _, err := servertest.Start(t, cfg); err != nil || cfg.Warnings() != nil {
 			t.Errorf("%s: error = %v, warnings = %q", profile, err, cfg.Warnings())
 		}
+	}
+}
+
+func TestInit_FirstAdminSignsUpInEveryProfile(t *testing.T) {
+	t.Parallel()
+	const signUp = `{"installation":{"secret":"the installation secret of ann"},"request_id":"1","sign_up":true,` +
+		`"proof":{"name":"ann_lee","answer":"correct horse"},"invitation":{"link":%q}}`
+	for _, profile := range []string{"standard", "kaliu", "baba", "easemob", "chatters", "embedded"} {
+		t.Run(profile, func(t *testing.T) {
+			c := newInitCmd(t.TempDir())
+			must(t, runInit(c, "chat.example.com", "proxy", profile, "none"))
+			flags := servertest.Flags("")
+			flags.File = c.File
+			cfg, err := config.Load(flags, nil)
+			must(t, err)
+			s, err := servertest.Start(t, cfg)
+			must(t, err)
+			_, token, _ := strings.Cut(s.Operator.FirstAdminLinks()["main"], "/invite/")
+			s.Post(t, "SignIn.Finish", fmt.Sprintf(signUp, token)).Want(t, 200, "created")
+			s.AwaitSettled()
+			if links := s.Operator.FirstAdminLinks(); len(links) != 0 {
+				t.Error("the tenant has no admin")
+			}
+		})
 	}
 }
 
