@@ -58,6 +58,27 @@ func reportTexts(cases ...*pb.GetCaseResponse) (texts []string) {
 	return texts
 }
 
+func TestModeration_StaffQueueListsOnlyReviewableCases(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	reporter := s.SignUp("reporter")
+	colleague := s.SignUp("colleague")
+	s.SignUp("spammer")
+	for _, c := range []entity.Caller{reporter, colleague} {
+		if err := s.tryGrant(c.User, pb.StaffMember_MODERATOR); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.sendReport(reporter, &pb.SendReportRequest{UserId: "spammer"})
+	if own, others := len(s.cases(reporter, 0)), len(s.cases(colleague, 0)); own != 0 || others != 1 {
+		t.Errorf("the reporter has %d cases and their colleague %d, want 0 and 1", own, others)
+	}
+	s.SetLimit("single_staff", true)
+	if own := len(s.cases(reporter, 0)); own != 1 {
+		t.Errorf("with single_staff, the reporter has %d cases, want 1", own)
+	}
+}
+
 func TestModeration_TribeReportGoesOnlyToStaff(t *testing.T) {
 	t.Parallel()
 	g := newAlbumFixture(t, 3)

@@ -2347,7 +2347,8 @@ var CasesMine = Method[MyCasesRequest, MyCasesResponse]{MethodInfo{Name: "Cases.
 var CasesMarkRead = Method[MarkCaseReadRequest, MarkCaseReadResponse]{MethodInfo{Name: "Cases.MarkRead", Always: true}}
 
 // CasesList returns the open cases of a staff queue or a tribe: severe cases first, then by deadline. It returns
-// no personal data, and omits cases about the caller.
+// no personal data, and omits cases about the caller. A staff queue also omits the caller's own reports,
+// unless the policy key `single_staff` is set.
 var CasesList = Method[ListCasesRequest, ListCasesResponse]{MethodInfo{Name: "Cases.List", Query: true}}
 
 // CasesClaim records the caller's access in the audit log, and lets them read the case for 15 minutes. Unless

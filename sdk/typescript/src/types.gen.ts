@@ -2420,7 +2420,8 @@ export interface Methods {
   'Cases.MarkRead': [MarkCaseReadRequest, MarkCaseReadResponse];
   /**
    * List returns the open cases of a staff queue or a tribe: severe cases first, then by deadline. It returns
-   * no personal data, and omits cases about the caller.
+   * no personal data, and omits cases about the caller. A staff queue also omits the caller's own reports,
+   * unless the policy key `single_staff` is set.
    */
   'Cases.List': [ListCasesRequest, ListCasesResponse];
   /**

@@ -2,6 +2,7 @@ package cases
 
 import (
 	"cmp"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -20,7 +21,14 @@ func list(v *entity.View, req *pb.ListCasesRequest) (*pb.ListCasesResponse, erro
 	if err := trust.RequireRole(v, req.Queue); err != nil {
 		return nil, err
 	}
-	return entity.Ask[*pb.ListCasesResponse](v, &pb.StaffQueueRequest{Page: req})
+	page, err := entity.Ask[*pb.ListCasesResponse](v, &pb.StaffQueueRequest{Page: req})
+	if err != nil || trust.SingleStaff.Of(v) {
+		return page, err
+	}
+	// A queue does not store reporters, so the caller's own list identifies the cases that they cannot review.
+	page = proto.CloneOf(page)
+	page.Cases = slices.DeleteFunc(page.Cases, func(c *pb.QueuedCase) bool { return ownCases.Has(v, pb.OwnCaseKey{Id: c.Id}) })
+	return page, nil
 }
 
 func staffQueue(v *entity.View, req *pb.StaffQueueRequest) (*pb.ListCasesResponse, error) {

@@ -2555,7 +2555,7 @@ public final class Api {
       return new Method<>("Cases.MarkRead", MarkCaseReadRequest.getDefaultInstance(), MarkCaseReadResponse.getDefaultInstance(), Method.Always, 1, 0);
     }
 
-    /** Cases.List returns the open cases of a staff queue or a tribe: severe cases first, then by deadline. It returns no personal data, and omits cases about the caller. */
+    /** Cases.List returns the open cases of a staff queue or a tribe: severe cases first, then by deadline. It returns no personal data, and omits cases about the caller. A staff queue also omits the caller's own reports, unless the policy key `single_staff` is set. */
     public static Method<ListCasesRequest, ListCasesResponse> list() {
       return new Method<>("Cases.List", ListCasesRequest.getDefaultInstance(), ListCasesResponse.getDefaultInstance(), Method.Query, 0, 0);
     }
