@@ -245,6 +245,7 @@ func (g *httpConn) Upgrade(request []byte) error {
 	loops := *g.server.loops.Load()
 	l := slices.MinFunc(loops, func(a, b *loop) int { return cmp.Compare(a.count.Load(), b.count.Load()) })
 	startWorkerPool()
+	defer l.expectGnetTask()()
 	registered, err := l.gnet.Enroll(gnet.NewContext(context.Background(), &upgradeHandoff{g, request}), g.tcp)
 	if err != nil {
 		return err

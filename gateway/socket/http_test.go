@@ -102,7 +102,7 @@ func TestHTTP_CloseReleasesResources(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
 			fx.serve()
-			before := openFiles(t)
+			before := openFiles(t) + fx.server.cfg.Loops // A loop opens its parker with its first connection.
 			for range 50 {
 				r := fx.bare(fx.server.Addr(HTTP))
 				socket := r.Conn.(*net.TCPConn)

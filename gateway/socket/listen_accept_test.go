@@ -35,8 +35,10 @@ func TestListen_AcceptsManyConnectionsPerRound(t *testing.T) {
 	}
 	dial()
 	waitFor(t, "the loop has a connection", func() bool { return fx.server.Connections() == 1 })
+	l := (*fx.server.loops.Load())[0]
+	defer l.expectGnetTask()()
 	execute := func(f func()) {
-		err := (*fx.server.loops.Load())[0].gnet.Execute(context.Background(), gnet.RunnableFunc(func(context.Context) error {
+		err := l.gnet.Execute(context.Background(), gnet.RunnableFunc(func(context.Context) error {
 			f()
 			return nil
 		}))

@@ -1,7 +1,6 @@
 package socket
 
 import (
-	"context"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -20,13 +19,15 @@ type loop struct {
 	gnet    gnet.EventLoop
 	inbox   *session.Inbox
 	shedder loadShedder
+	parker  *parker // nil if the loop cannot park
 
-	count    atomic.Int32 // number of connections
-	hasDirty atomic.Bool
-	woken    atomic.Bool // Run is scheduled, running, or paused for reads
-	ticked   atomic.Bool // there was a tick since the last Run
-	checking atomic.Bool // unchecked is not zero
-	retries  atomic.Bool // stalled connections are due for a retry
+	count     atomic.Int32 // number of connections
+	hasDirty  atomic.Bool
+	state     atomic.Int32 // such as loopParked
+	due       atomic.Bool  // wake was called since the last round of work began
+	gnetTasks atomic.Int32 // see expectGnetTask
+	ticked    atomic.Bool  // there was a tick since the last round of work
+	retries   atomic.Bool  // stalled connections are due for a retry
 
 	mu    sync.Mutex // guards dirty
 	dirty []*conn    // connections with data to write
@@ -41,17 +42,6 @@ type loop struct {
 	pongTo          *conn   // nil if no pong is pending
 	inflater        wire.Inflater
 	unauthenticated ratelimit.EvictionQueue[*conn]
-}
-
-// wake schedules Run, unless it is scheduled already.
-func (l *loop) wake() {
-	if !l.woken.CompareAndSwap(false, true) {
-		return
-	}
-	if err := l.gnet.Execute(context.Background(), l); err != nil {
-		// The engine is shutting down and closes every connection.
-		l.woken.Store(false)
-	}
 }
 
 // markDirty adds a connection to the dirty list. A session calls it at most once between flushes.
@@ -77,12 +67,10 @@ func (l *loop) remove(c *conn) {
 	l.count.Add(-1)
 }
 
-// Run does the loop's pending work. It implements gnet.Runnable and runs on the loop.
-func (l *loop) Run(context.Context) error {
+// work does one round of the loop's pending work.
+func (l *loop) work(now time.Time) {
 	defer l.server.recoverPanic()
-	began := time.Now()
-	defer l.finishRun(began)
-	l.shedder.beginRound(began)
+	l.shedder.beginRound(now)
 	l.inbox.Drain()
 	if l.retries.Swap(false) {
 		l.retry()
@@ -94,7 +82,6 @@ func (l *loop) Run(context.Context) error {
 	if l.unchecked > 0 {
 		l.checkDeadlines()
 	}
-	return nil
 }
 
 func (l *loop) tick() {
@@ -105,29 +92,6 @@ func (l *loop) tick() {
 		l.drain(l.server.cfg.Now())
 	} else {
 		l.rebalance()
-	}
-}
-
-// gnet polls sockets only when its task queue is empty, so back-to-back Runs would starve reads. After a Run that takes
-// at least longRun, the next Run therefore waits for readPause (kith load day --overload).
-const (
-	longRun   = 500 * time.Microsecond
-	readPause = 500 * time.Microsecond
-)
-
-// finishRun allows the next Run, after a pause if this one was long.
-func (l *loop) finishRun(began time.Time) {
-	if time.Since(began) < longRun {
-		l.allowRun()
-	} else {
-		time.AfterFunc(readPause, l.allowRun)
-	}
-}
-
-func (l *loop) allowRun() {
-	l.woken.Store(false)
-	if l.hasOutput() || l.ticked.Load() || l.checking.Load() || l.retries.Load() {
-		l.wake()
 	}
 }
 
@@ -171,16 +135,15 @@ func (l *loop) retry() {
 }
 
 const (
-	// checkSlice is how long one Run checks deadlines, and so how long pings can delay a message.
+	// checkSlice is how long one round checks deadlines, and so how long pings can delay a message.
 	checkSlice = 2 * time.Millisecond
 	// checkBatch is the number of connections that are checked between two readings of the clock.
 	checkBatch = 64
 )
 
-// checkDeadlines checks connections for up to checkSlice, and leaves the rest to the next Run. It goes backward, so
+// checkDeadlines checks connections for up to checkSlice, and leaves the rest to the next round. It goes backward, so
 // that it skips none when one is removed.
 func (l *loop) checkDeadlines() {
-	defer func() { l.checking.Store(l.unchecked > 0) }()
 	began := time.Now()
 	now := l.server.cfg.Now()
 	for l.unchecked > 0 && time.Since(began) < checkSlice {

@@ -58,3 +58,21 @@ func TestLoop_RebalancesDownToTarget(t *testing.T) {
 		}
 	}
 }
+
+func TestLoop_ParksWhileIdle(t *testing.T) {
+	fx := newFixture(t, func(c *Config) { c.Loops = 1 })
+	ann := fx.welcome("ann", "")
+	l := (*fx.server.loops.Load())[0]
+	parked := func() bool { return l.state.Load() == loopParked }
+	for range 20 {
+		waitFor(t, "the loop to park", parked)
+		ann.write(frame(wire.Ping, ""))
+		if op, b := ann.frame(); op != wire.Pong {
+			t.Fatalf("got frame %v %q, want a pong", op, b)
+		}
+		waitFor(t, "the loop to park after a read", parked)
+		l.ticked.Store(true)
+		l.wake()
+		waitFor(t, "the loop to tick", func() bool { return !l.ticked.Load() })
+	}
+}

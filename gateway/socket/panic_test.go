@@ -117,7 +117,9 @@ func (fx *fixture) runClients(ref entity.Ref) {
 	fx.server.tickHub()
 	fx.server.tickLoops()
 	waitFor(fx.t, "idle event loops", func() bool {
-		return !slices.ContainsFunc(*fx.server.loops.Load(), func(l *loop) bool { return l.ticked.Load() || l.checking.Load() || l.hasOutput() || l.woken.Load() })
+		return !slices.ContainsFunc(*fx.server.loops.Load(), func(l *loop) bool {
+			return l.ticked.Load() || l.due.Load() || l.hasOutput() || l.state.Load() == loopBusy
+		})
 	})
 }
 

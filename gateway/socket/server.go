@@ -51,6 +51,7 @@ type Server struct {
 
 	mu           sync.Mutex // guards the fields below, and writes to loops
 	engine       gnet.Engine
+	engineEnding bool       // set by OnShutdown
 	addrs        []net.Addr // bound addresses, in the order of cfg.Listen
 	reservations []portReservation
 }
@@ -253,6 +254,18 @@ func (s *Server) OnBoot(e gnet.Engine) gnet.Action {
 	return gnet.None
 }
 
+// OnShutdown implements gnet.EventHandler. gnet then gives each loop the task of ending, so none may park again.
+func (s *Server) OnShutdown(gnet.Engine) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.engineEnding = true
+	for _, l := range *s.loops.Load() {
+		if l.parker != nil {
+			l.parker.close()
+		}
+	}
+}
+
 // start is called once all loops listen.
 func (s *Server) start() {
 	s.mu.Lock()
@@ -281,6 +294,9 @@ func (s *Server) loopOf(of gnet.EventLoop) *loop {
 		}
 	}
 	l := &loop{server: s, gnet: of, inbox: s.cfg.Hub.NewInbox()}
+	if !s.engineEnding {
+		l.parker, _ = newParker(of) // Without one, the loop only uses more CPU.
+	}
 	all = append(slices.Clone(all), l)
 	s.loops.Store(&all)
 	return l
@@ -302,6 +318,7 @@ func (s *Server) OnOpen(g gnet.Conn) (_ []byte, action gnet.Action) {
 	}
 	now := s.cfg.Now()
 	l := s.loopOf(g.EventLoop())
+	l.schedule()
 	if reason := l.refusalFor(address); reason != "" {
 		s.metrics.overCap.WithLabelValues(reason).Inc()
 		return nil, gnet.Close
@@ -341,6 +358,7 @@ func (s *Server) OnClose(g gnet.Conn, _ error) gnet.Action {
 		defer c.session.Closed() // Deferred, so that a panic below cannot keep the session open.
 	}
 	c.loop.remove(c)
+	c.loop.schedule()
 	c.leaveUnauthenticated()
 	s.addresses.Release(c.address)
 	s.open.Add(-1)
@@ -354,6 +372,7 @@ func (s *Server) OnTraffic(g gnet.Conn) gnet.Action {
 	if !ok {
 		return gnet.Close
 	}
+	c.loop.schedule()
 	return c.onTraffic()
 }
 

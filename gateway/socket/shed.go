@@ -11,7 +11,7 @@ import (
 // A loadShedder rejects calls when an event loop falls behind. Requests then wait in socket buffers, where the
 // host's admission control cannot see them (kith load day --overload).
 //
-// A round is the time between two Runs, in which the loop reads each ready socket once. After a round that took n
+// A round is the time between two calls of loop.work, in which the loop reads each ready socket once. After a round that took n
 // times maxRound, the next one admits a random 1/n of its calls. The zero value admits all calls.
 type loadShedder struct {
 	began    time.Time    // start of this round; used only on the event loop

@@ -47,7 +47,8 @@ func TestShedder_RepliesWithRetryDelay(t *testing.T) {
 	fx := newFixture(t, func(c *Config) { c.Loops = 1 })
 	ann := fx.welcome("ann", "")
 	l := (*fx.server.loops.Load())[0]
-	for !l.woken.CompareAndSwap(false, true) { // Keep the next round from beginning.
+	defer l.expectGnetTask()()
+	for !l.state.CompareAndSwap(loopPolling, loopBusy) { // Keep the next round from beginning.
 		time.Sleep(time.Millisecond)
 	}
 	defer l.allowRun()

@@ -9,8 +9,7 @@ import (
 const (
 	// hubTick is how late the hub's periodic work can be.
 	hubTick = 250 * time.Millisecond
-	// loopTick is how often the loops send pings and check deadlines. Waking a loop costs as much as 50 pings, because the Go
-	// runtime polls its thread for the next 10 ms.
+	// loopTick is how often the loops send pings and check deadlines. Waking a process costs more than a ping.
 	loopTick = time.Second
 	// fastTick is how often full sockets are retried, and how often a drain disconnects some clients.
 	fastTick = 25 * time.Millisecond
