@@ -246,10 +246,13 @@ func (s *Session) failAs(id, code uint32, temporary bool, err *entity.Error) {
 	s.out.frames++
 }
 
+// Due reports whether Tick has anything to do at a time in Unix milliseconds.
+func (s *Session) Due(ms int64) bool { return ms >= s.due.Load() || s.keyStatus.Load().Revoked() }
+
 // Tick sends pings and enforces the session's deadlines. It is cheap if nothing is due.
 func (s *Session) Tick(now time.Time) {
 	ms := now.UnixMilli()
-	if ms < s.due.Load() && !s.keyStatus.Load().Revoked() {
+	if !s.Due(ms) {
 		return
 	}
 	s.mu.Lock()

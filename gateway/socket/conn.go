@@ -487,6 +487,7 @@ func (c *conn) disconnect(d *session.Disconnect) {
 func (c *conn) tick(now time.Time) {
 	defer c.recoverPanic()
 	switch {
+	case c.phase == phaseClosed:
 	case c.closeBy != 0 && now.UnixMilli() >= c.closeBy:
 		if c.phase <= phaseUpgrade {
 			c.loop.server.metrics.timedOut.Inc()

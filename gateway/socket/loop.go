@@ -138,7 +138,7 @@ const (
 	// checkSlice is how long one round checks deadlines, and so how long pings can delay a message.
 	checkSlice = 2 * time.Millisecond
 	// checkBatch is the number of connections that are checked between two readings of the clock.
-	checkBatch = 64
+	checkBatch = 256
 )
 
 // checkDeadlines checks connections for up to checkSlice, and leaves the rest to the next round. It goes backward, so
@@ -147,14 +147,25 @@ func (l *loop) checkDeadlines() {
 	began := time.Now()
 	now := l.server.cfg.Now()
 	for l.unchecked > 0 && time.Since(began) < checkSlice {
-		for range min(checkBatch, l.unchecked) {
-			l.unchecked--
-			if l.unchecked < len(l.conns) {
-				l.conns[l.unchecked].tick(now)
-			}
+		end := min(l.unchecked, len(l.conns))
+		l.unchecked = max(0, end-checkBatch)
+		var found [checkBatch]*conn
+		for _, c := range appendDue(found[:0], l.conns[l.unchecked:end], now.UnixMilli()) {
+			c.tick(now)
 		}
 		l.flushDirty()
 	}
+}
+
+// appendDue appends the connections that may need a tick. It is a tight loop without calls, so that the processor
+// overlaps its cache misses.
+func appendDue(to, conns []*conn, ms int64) []*conn {
+	for _, c := range conns {
+		if c.closeBy != 0 || c.session == nil || c.session.Due(ms) {
+			to = append(to, c)
+		}
+	}
+	return to
 }
 
 // rebalanceTicks is the fewest ticks over which a full server could move all of its clients.

@@ -153,6 +153,7 @@ func TestTLS_DisconnectsClientThatDoesNotRead(t *testing.T) {
 	waitFor(t, "the end of a connection that does not read", func() bool {
 		done := make(chan bool)
 		l := (*fx.server.loops.Load())[0]
+		defer l.expectGnetTask()()
 		err := l.gnet.Execute(t.Context(), gnet.RunnableFunc(func(context.Context) error {
 			if len(l.conns) > 0 {
 				l.conns[0].send(make([]byte, 256<<10)) // Simulate the TLS layer's replies.
