@@ -3,6 +3,7 @@ package gctune
 
 import (
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
@@ -59,22 +60,40 @@ const (
 type memoryReleaser struct {
 	allocated, collected uint64 // total allocated bytes at the last check and at the last collection
 	ticks                int    // consecutive idle checks
+	wasBusy              bool   // since the last collection
 }
 
-// observe records the cumulative allocated bytes and reports whether to force a collection.
-func (r *memoryReleaser) observe(allocated uint64) bool {
+// observe records the cumulative allocated bytes and reports whether to force a collection. Without a burst, that
+// takes steadyBytes of garbage, so that a light load does not keep collecting a large heap.
+func (r *memoryReleaser) observe(allocated, steadyBytes uint64) bool {
 	if allocated-r.allocated > idleBytes {
 		r.ticks = 0
+		r.wasBusy = true
 	} else {
 		r.ticks++
 	}
 	r.allocated = allocated
-	if r.ticks < idleTicks || allocated-r.collected < busyBytes {
+	if garbage := allocated - r.collected; !r.idle() || garbage < busyBytes || !r.wasBusy && garbage < steadyBytes {
 		return false
 	}
 	r.collected = allocated
+	r.wasBusy = false
 	return true
 }
+
+func (r *memoryReleaser) idle() bool { return r.ticks >= idleTicks }
+
+// CollectOnGrowth stops the collections that Go runs every two minutes, each of which reads the whole heap. The process
+// then collects only when its memory has grown by room, or reaches limit.
+func CollectOnGrowth(room, limit int64) {
+	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
+	metrics.Read(samples)
+	debug.SetMemoryLimit(min(limit, int64(samples[0].Value.Uint64()-samples[1].Value.Uint64())+room))
+	debug.SetGCPercent(gcOff)
+}
+
+// gcOff is the value of GOGC that leaves collections to the memory limit.
+const gcOff = -1
 
 // Run adjusts GOGC to the load, and returns unused memory to the OS whenever the process becomes idle. It blocks
 // until stop is closed.
@@ -82,6 +101,8 @@ func Run(stop <-chan struct{}) {
 	tick := time.NewTicker(idleCheckInterval)
 	defer tick.Stop()
 	samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}}
+	limit := debug.SetMemoryLimit(-1) // This only reads it.
+	spread := 1 + rand.Float64()      // keeps equally loaded processes on one machine from collecting together
 	percent := 0
 	for c := (memoryReleaser{}); ; {
 		select {
@@ -93,12 +114,19 @@ func Run(stop <-chan struct{}) {
 		allocated := samples[0].Value.Uint64()
 		live := samples[1].Value.Uint64()
 		wanted := gcPercentFor(float64(live), float64(allocated-c.allocated)/idleCheckInterval.Seconds())
-		if wanted != percent && os.Getenv("GOGC") == "" { // SetGCPercent stops the world.
+		released := c.observe(allocated, uint64(spread*float64(live)))
+		if released {
+			debug.FreeOSMemory()
+		}
+		switch { // Changing either setting stops the world.
+		case os.Getenv("GOGC") != "":
+		case c.idle() && (released || percent != gcOff):
+			percent = gcOff
+			CollectOnGrowth(max(minGarbageBytes, int64(live)*maxGCPercent/100), limit)
+		case !c.idle() && wanted != percent:
 			percent = wanted
 			debug.SetGCPercent(percent)
-		}
-		if c.observe(allocated) {
-			debug.FreeOSMemory()
+			debug.SetMemoryLimit(limit)
 		}
 	}
 }

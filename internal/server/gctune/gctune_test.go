@@ -1,6 +1,9 @@
 package gctune
 
-import "testing"
+import (
+	"runtime/debug"
+	"testing"
+)
 
 func TestMemoryReleaser_ReleasesOncePerBurst(t *testing.T) {
 	const busy, quiet = 100 << 20, 1 << 10
@@ -23,9 +26,33 @@ func TestMemoryReleaser_ReleasesOncePerBurst(t *testing.T) {
 		{quiet, true},
 	} {
 		allocated += step.allocates
-		if got := c.observe(allocated); got != step.want {
+		if got := c.observe(allocated, 10*busy); got != step.want {
 			t.Errorf("at look %d: %v, want %v", i, got, step.want)
 		}
+	}
+}
+
+func TestMemoryReleaser_WaitsLongerUnderLightLoad(t *testing.T) {
+	const steady = 10 * busyBytes
+	var c memoryReleaser
+	for allocated := uint64(1 << 20); allocated <= 3*steady; allocated += 1 << 20 {
+		if got := c.observe(allocated, steady); got != (allocated%steady == 0) {
+			t.Errorf("after %d MiB: %v", allocated>>20, got)
+		}
+	}
+}
+
+func TestCollectOnGrowth_LimitsMemory(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+	const room = 1 << 30
+	CollectOnGrowth(room, 4*room)
+	if limit := debug.SetMemoryLimit(-1); limit <= room || limit >= 2*room {
+		t.Errorf("the memory limit is %d, want a little more than %d", limit, room)
+	}
+	CollectOnGrowth(room, room/2)
+	if limit, percent := debug.SetMemoryLimit(-1), debug.SetGCPercent(100); limit != room/2 || percent != gcOff {
+		t.Errorf("the memory limit is %d and GOGC is %d, want %d and off", limit, percent, room/2)
 	}
 }
 
