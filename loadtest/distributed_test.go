@@ -162,3 +162,9 @@ func TestProcesses_UseDistinctSourceAddresses(t *testing.T) {
 		t.Errorf("the addresses are %v, want %d, and only for loopback", seen, 2*sources)
 	}
 }
+
+func TestUsage_CountsSharedProgramOnce(t *testing.T) {
+	if sum := (Usage{}).plus(Usage{RSS: 110, Mapped: 80}).plus(Usage{RSS: 100, Mapped: 70}); sum.RSS != 140 {
+		t.Errorf("RSS = %d, want 140", sum.RSS)
+	}
+}

@@ -67,7 +67,7 @@ func (s *Server) UsageOfAll(ctx context.Context) (sum Usage, each []Usage, err e
 		if err != nil || u.RSS == 0 {
 			return Usage{}, nil, nil
 		}
-		sum = Usage{CPU: sum.CPU + u.CPU, System: sum.System + u.System, RSS: sum.RSS + u.RSS, Fsyncs: sum.Fsyncs + u.Fsyncs}
+		sum = sum.plus(u)
 		each = append(each, u)
 	}
 	return sum, each, nil

@@ -115,8 +115,7 @@ func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) metricS
 		if err != nil {
 			return now
 		}
-		sum.CPU = sum.CPU + u.CPU
-		sum.RSS = sum.RSS + u.RSS
+		sum = sum.plus(u)
 	}
 	if sum.RSS > 0 {
 		now.counters["server_cores"] = sum.CPU.Seconds()

@@ -63,6 +63,7 @@ type Usage struct {
 	CPU    time.Duration
 	System time.Duration // kernel share of CPU; 0 if unknown
 	RSS    uint64        // current memory in bytes
+	Mapped uint64        // the part of RSS that files back, which is mostly the program; 0 if unknown
 	Fsyncs uint64        // write-ahead log fsyncs
 
 	// Written is the number of bytes written to disk, including the Raft log and compactions. It is 0 if unknown.
@@ -70,6 +71,17 @@ type Usage struct {
 	// Stored is the size in bytes of the rows written to the store, before compression. It is 0 for a gateway.
 	// The store's size on disk depends too much on the time of the last flush to measure a short run.
 	Stored uint64
+}
+
+// plus adds the usage of another process of the same program, which shares the pages of its file.
+func (u Usage) plus(o Usage) Usage {
+	return Usage{
+		CPU:    u.CPU + o.CPU,
+		System: u.System + o.System,
+		RSS:    u.RSS + o.RSS - min(u.Mapped, o.Mapped),
+		Mapped: max(u.Mapped, o.Mapped),
+		Fsyncs: u.Fsyncs + o.Fsyncs,
+	}
 }
 
 // Usage returns the server's resource usage. CPU and memory come from /proc if the PID is known, and from
@@ -90,7 +102,8 @@ func (s *Server) Usage(ctx context.Context) (u Usage, err error) {
 		}
 		u.Fsyncs = scraped.Fsyncs
 		u.Stored = scraped.Stored
-		u.Written = bytesWritten(s.PID)
+		u.Written = procCounter(s.PID, "io", "write_bytes")
+		u.Mapped = procCounter(s.PID, "status", "RssFile") << 10
 	}
 	return u, nil
 }
@@ -299,11 +312,10 @@ func process(pid int) (u Usage, err error) {
 	}, nil
 }
 
-// bytesWritten returns the number of bytes that a process has written to disk, or 0 if the kernel does not
-// count them.
-func bytesWritten(pid int) (n uint64) {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid)) // On error, the result is 0.
-	_, value, _ := strings.Cut(string(text), "\nwrite_bytes:")
+// procCounter returns a named number from one of a process's files in /proc, or 0 if the kernel lacks it.
+func procCounter(pid int, file, name string) (n uint64) {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file)) // On error, the result is 0.
+	_, value, _ := strings.Cut(string(text), "\n"+name+":")
 	_, _ = fmt.Sscan(value, &n) // On error, the result is 0.
 	return n
 }

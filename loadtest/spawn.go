@@ -236,6 +236,8 @@ func SpawnEcho(ctx context.Context, program, syncDir string) (*Child, error) {
 func (c *Child) Stop() (err error) {
 	for _, node := range c.grown { // Kill them: without a quorum, a graceful shutdown would block.
 		_ = node.process.Process.Kill() // Its data is discarded.
+	}
+	for _, node := range c.grown {
 		_ = node.process.Wait()
 		err = errors.Join(err, os.RemoveAll(node.dir))
 	}

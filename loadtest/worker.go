@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/netip"
 	"runtime"
@@ -13,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"kith.example/internal/server/gctune"
 	"kith.example/loadtest/coordinator"
 	"kith.example/loadtest/exit"
 	"kith.example/loadtest/oracle"
@@ -133,7 +135,11 @@ func (w *worker) connectMore(ctx context.Context, users int) error {
 	via.Others = each[1:]
 	people := w.idle[w.connected:][:users]
 	w.connected += users
-	return w.pool.join(ctx, &via, people, func(int) {})
+	err := w.pool.join(ctx, &via, people, func(int) {})
+	if w.connected == len(w.idle) && w.plan.Rate == 0 {
+		gctune.CollectOnGrowth(idleGarbageBytes, math.MaxInt64)
+	}
+	return err
 }
 
 func (w *worker) begin(ctx context.Context, s *assignment) (err error) {
@@ -176,8 +182,12 @@ func (w *worker) begin(ctx context.Context, s *assignment) (err error) {
 	return err
 }
 
-// idleGCPercent is the GOGC of a worker with idle users, which allocates little once they are connected.
-const idleGCPercent = 30
+const (
+	// idleGCPercent is the GOGC of a worker that only connects idle users.
+	idleGCPercent = 30
+	// idleGarbageBytes is how much its memory may grow once they are all connected.
+	idleGarbageBytes = 32 << 20
+)
 
 // probedPairs is the number of idle pairs per worker that exchange a final message. It is small because
 // their conversations use server memory.
