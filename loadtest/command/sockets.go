@@ -73,7 +73,7 @@ func (LoadSocketsCmd) Help() string {
 
   kith load sockets --spawn
   kith load sockets --spawn --nodes 8
-  kith load sockets --spawn --gateways 56 --connections 1000000 --rate 1000 --slo 'p99<250ms'
+  kith load sockets --spawn --gateways 56 --connections 1000000 --rate 1000 --set tenants.bench.policy.ping_interval=5m
   kith load sockets --addr 10.0.0.1:8000 --connections 38000 --worker 'ssh load1 kith' --worker 'ssh load2 kith'
 
 Starts as many load processes as needed. The report shows server memory per connection, kernel memory per
