@@ -261,10 +261,10 @@ func (t *cardTracker) markChanged(k userKey) {
 }
 
 // affectsCard reports whether e might change a card. It assumes that any event in a user's log can, except
-// for a few frequent types, so features need not declare this.
+// for a few frequent types, so features need not declare this. DialogChanged can, because a direct chat decides who is acquainted.
 func affectsCard(e *entity.Event) bool {
 	switch e.Body.(type) {
-	case *pb.DialogChanged, *pb.MessagesHidden, *pb.Mentioned, *pb.ActivityChanged, *pb.FavouritesChanged:
+	case *pb.MessagesHidden, *pb.Mentioned, *pb.ActivityChanged, *pb.FavouritesChanged:
 		return false
 	}
 	return e.Ref.Kind == pb.Kind_USER && e.Seq != 0

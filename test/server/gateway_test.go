@@ -40,6 +40,7 @@ func TestGateway_ServesEveryFeature(t *testing.T) {
 		"typing":            func(t *testing.T) { checkTypingAcrossGateways(t, g1, g2, id) },
 		"recovery":          func(t *testing.T) { checkRecoveryOnGateway(t, g1) },
 		"cards":             func(t *testing.T) { checkCardsAcrossGateways(t, g1, g2) },
+		"first reply":       func(t *testing.T) { checkCardAfterFirstReply(t, g1, g2) },
 		"rooms":             func(t *testing.T) { checkRoomAcrossGateways(t, g1, g2) },
 		"large groups":      func(t *testing.T) { checkLargeGroupOnGateway(t, g1) },
 		"tenants":           func(t *testing.T) { checkTenantsOnGateway(t, g1) },
@@ -92,16 +93,7 @@ func checkRecoveryOnGateway(t *testing.T, g *testGateway) {
 func checkCardsAcrossGateways(t *testing.T, g1, g2 *testGateway) {
 	g1.node.clientFor(t, "hal").call("Directs.Open", `{"user_id":"ida"}`)
 	g1.node.clientFor(t, "ida").call("Directs.Open", `{"user_id":"hal"}`)
-	hal := centrifuge.NewJsonClient("ws://"+g1.Socket.Addr(socket.WebSocket).String()+wire.SocketPath,
-		centrifuge.Config{Token: g1.node.DeviceToken(t, "hal", "phone", time.Hour)})
-	defer hal.Close()
-	card, err := hal.NewSubscription("p:ida")
-	must(t, err)
-	cards := make(chan string, 100)
-	card.OnSubscribed(func(e centrifuge.SubscribedEvent) { cards <- string(e.Data) })
-	card.OnPublication(func(e centrifuge.PublicationEvent) { cards <- string(e.Data) })
-	must(t, hal.Connect())
-	must(t, card.Subscribe())
+	cards := subscribeToCard(t, g1, "hal", "ida")
 	servertest.Receive(t, cards)
 	g2.connect(t, "ida", "phone")
 	for !strings.Contains(servertest.Receive(t, cards), `"online":true`) {
@@ -109,6 +101,40 @@ func checkCardsAcrossGateways(t *testing.T, g1, g2 *testGateway) {
 	g1.node.clientFor(t, "ida").call("Profiles.Change", `{"first_name":"Ida Renamed"}`)
 	for !strings.Contains(servertest.Receive(t, cards), "Ida Renamed") {
 	}
+}
+
+// A first reply makes two users acquainted, which reveals their presence.
+func checkCardAfterFirstReply(t *testing.T, g1, g2 *testGateway) {
+	id := json.Number(g1.node.clientFor(t, "kim").call("Directs.Open", `{"user_id":"lee"}`).Field("conversation_id"))
+	g1.node.SendText(t, "kim", id, "hello")
+	lee := g2.connect(t, "lee", "phone")
+	cards := subscribeToCard(t, g1, "kim", "lee")
+	card := servertest.Receive(t, cards)
+	g1.node.clientFor(t, "lee").call("Profiles.Change", `{"first_name":"Lee Renamed"}`)
+	for !strings.Contains(card, "Lee Renamed") { // No earlier change remains that could refresh the card.
+		card = servertest.Receive(t, cards)
+	}
+	if strings.Contains(card, `"online":true`) {
+		t.Fatalf("before the reply, kim sees %s", card)
+	}
+	_, err := lee.CallJSON(t.Context(), "Messages.Send", []byte(`{"conversation_id":`+id.String()+`,"request_id":"r","content":{"text":{"text":"hi"}}}`))
+	must(t, err)
+	for !strings.Contains(servertest.Receive(t, cards), `"online":true`) {
+	}
+}
+
+func subscribeToCard(t *testing.T, g *testGateway, viewer, user string) chan string {
+	client := centrifuge.NewJsonClient("ws://"+g.Socket.Addr(socket.WebSocket).String()+wire.SocketPath,
+		centrifuge.Config{Token: g.node.DeviceToken(t, viewer, "phone", time.Hour)})
+	t.Cleanup(client.Close)
+	card, err := client.NewSubscription("p:" + user)
+	must(t, err)
+	cards := make(chan string, 100)
+	card.OnSubscribed(func(e centrifuge.SubscribedEvent) { cards <- string(e.Data) })
+	card.OnPublication(func(e centrifuge.PublicationEvent) { cards <- string(e.Data) })
+	must(t, client.Connect())
+	must(t, card.Subscribe())
+	return cards
 }
 
 func checkRoomAcrossGateways(t *testing.T, g1, g2 *testGateway) {
