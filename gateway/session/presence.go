@@ -86,6 +86,11 @@ func (h *Hub) Tick(now time.Time) (more bool) {
 	if h.cards.round(now) {
 		h.tickPeople()
 	}
+	return h.reportDue(now)
+}
+
+// reportDue submits the presence reports that are due at a time, and returns true if more remain.
+func (h *Hub) reportDue(now time.Time) (more bool) {
 	if due := h.presence.due.Load(); due == 0 || now.UnixMilli() < due {
 		return false
 	}
@@ -95,6 +100,10 @@ func (h *Hub) Tick(now time.Time) (more bool) {
 	}
 	return len(due) == maxPresenceCalls
 }
+
+// ReportOffline submits some of the scheduled presence reports early, and returns true if more remain. Call it before the
+// process stops, or last-seen times would stay at the start of the sessions.
+func (h *Hub) ReportOffline() (more bool) { return h.reportDue(h.Now().Add(h.PresenceDelay)) }
 
 // begin returns the reports that are due, at most maxPresenceCalls.
 func (p *presenceReporter) begin(now time.Time) (due []*presenceUpdate) {

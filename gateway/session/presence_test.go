@@ -138,6 +138,17 @@ func TestPresence_UnderLoad(t *testing.T) {
 	})
 }
 
+func TestPresence_IsReportedEarlyBeforeStop(t *testing.T) {
+	fx, told := presences(t, always)
+	fc := fx.open(wire.JSON)
+	fc.connect("ann")
+	fc.session.Closed()
+	if fx.hub.ReportOffline() {
+		t.Error("more reports remain")
+	}
+	expect(t, told(), "ann")
+}
+
 func TestPresence_BatchesOfflineReports(t *testing.T) {
 	fx, told := presences(t, always)
 	var all []*fakeConn

@@ -199,8 +199,8 @@ func (s *Server) Stop() {
 const DrainDuration = 10 * time.Second
 
 // Drain shuts the server down gracefully. It rejects new connections and gradually asks all clients to
-// reconnect. It stops the server when all have disconnected, or returns an error and stops it when ctx is
-// done.
+// reconnect. It stops the server when all have disconnected and are reported as offline. It returns an error if any
+// is still connected when ctx is done, and stops the server too.
 func (s *Server) Drain(ctx context.Context) error {
 	by := s.cfg.Now().Add(DrainDuration)
 	if deadline, ok := ctx.Deadline(); ok && deadline.Add(-closeGrace).Before(by) {
@@ -218,6 +218,9 @@ func (s *Server) Drain(ctx context.Context) error {
 		case <-ctx.Done():
 			return fmt.Errorf("%d connections were still open: %w", s.open.Load(), ctx.Err())
 		}
+	}
+	for s.cfg.Hub.ReportOffline() && ctx.Err() == nil {
+		<-tick.C
 	}
 	return nil
 }
@@ -354,6 +357,7 @@ func (s *Server) OnClose(g gnet.Conn, _ error) gnet.Action {
 		h.abort()
 	}
 	c.phase = phaseClosed
+	defer s.open.Add(-1) // Last, so that Drain finds every session closed.
 	if c.session != nil {
 		defer c.session.Closed() // Deferred, so that a panic below cannot keep the session open.
 	}
@@ -361,7 +365,6 @@ func (s *Server) OnClose(g gnet.Conn, _ error) gnet.Action {
 	c.loop.schedule()
 	c.leaveUnauthenticated()
 	s.addresses.Release(c.address)
-	s.open.Add(-1)
 	s.metrics.connections.Dec()
 	return gnet.None
 }
