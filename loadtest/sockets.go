@@ -58,7 +58,7 @@ func (s socketSnapshot) idleCores() float64 {
 // exchanges messages to verify that the sockets still work. Before that, another sample sends at Plan.Rate, if it is set.
 func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Connections < firstPart*len(all) {
-		return nil, exit.Errorf(exit.Usage, "%d connections are too few for %d processes", p.Connections, len(all))
+		return nil, exit.Errorf(exit.Usage, "--connections must be at least %d for each load process", firstPart)
 	}
 	if err := all.fit(p.Connections); err != nil {
 		return nil, err

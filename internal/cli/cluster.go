@@ -61,7 +61,7 @@ type ClusterInviteCmd struct {
 	ClusterFlags
 
 	Listen  string `placeholder:"HOST:PORT" help:"Address that other nodes use to reach this server. Required for a single server without cluster.listen."`
-	Gateway bool   `help:"Invite any number of gateways instead of one node."`
+	Gateway bool   `help:"Invite gateways instead of one node."`
 	Count   int    `placeholder:"N" help:"Number of nodes to invite, each with its own invitation. Default: 1."`
 }
 
@@ -70,7 +70,7 @@ func (ClusterInviteCmd) Help() string {
 	return "Examples:\n\n  kith cluster invite --listen 10.0.0.1:8004\n  kith cluster invite --count 5\n  kith cluster invite --gateway --json | jq -r .join\n\n" +
 		"A single server becomes the first node of a cluster without downtime. An invitation admits one node and " +
 		"expires after 1 hour. Keep it secret: it grants access to all data and keys.\n\n" +
-		"A gateway invitation admits any number of gateways until you revoke it. Keep it secret too: a gateway can act as any user."
+		"A gateway invitation admits all your gateways until you revoke it. Keep it secret too: a gateway can act as any user."
 }
 
 // Run implements `kith cluster invite`.
@@ -79,7 +79,7 @@ func (c *ClusterInviteCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is like Run, but takes its inputs and outputs as arguments.
 func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 	if c.Count < 0 || c.Count > maxInviteCount || c.Count > 1 && c.Gateway {
-		return usage(fmt.Sprintf("--count must be from 1 to %d, and one gateway invitation admits any number of gateways", maxInviteCount))
+		return usage(fmt.Sprintf("--count must be from 1 to %d, and one gateway invitation admits all your gateways", maxInviteCount))
 	}
 	req := adminapi.ClusterRequest{Do: adminapi.ClusterInvite, Listen: c.Listen}
 	if c.Gateway {
@@ -103,7 +103,7 @@ func (c *ClusterInviteCmd) Execute(out io.Writer) error {
 	printWarnings(out, i.Warnings)
 	if c.Gateway {
 		_, err := fmt.Fprintf(out, "Install Kith on each gateway's machine, and run:\n\n%s\n"+
-			"The invitation admits any number of gateways, and stays in their configuration.\n"+
+			"The invitation admits all your gateways, and stays in their configuration.\n"+
 			"Keep it secret: a gateway can act as any user. To revoke it, run: kith cluster revoke %s\n", &commands, i.ID)
 		return err
 	}

@@ -144,22 +144,27 @@ func (c *LoadSocketsCmd) Run() error {
 	return c.measure(plan, perNode, all.Hold, set...)
 }
 
-// The memory of a spawned run without TLS. A connection includes both of its sockets, its session, its user and its client.
+// The memory of a spawned run. A connection includes both of its sockets, its session, its user and its client.
 const (
 	connectionBytes = 16 << 10
 	processBytes    = 35 << 20
+	tlsBytes        = 8 << 10 // more per connection, at both ends
 )
 
 // checkMemory returns an error if a spawned run needs more than the available memory.
 func (c *LoadSocketsCmd) checkMemory(connections int, available int64) error {
 	fixed := int64(c.Nodes+c.Gateways+c.Processes) * processBytes
-	need := fixed + int64(connections)*connectionBytes
+	each := int64(connectionBytes)
+	if c.TLS {
+		each += tlsBytes
+	}
+	need := fixed + int64(connections)*each
 	if need <= available {
 		return nil
 	}
 	const gib = 1 << 30
 	return exit.Errorf(exit.Machine, "%d connections need about %.1f GiB of memory, but this machine has %.1f GiB available; use --connections %d or fewer",
-		connections, float64(need)/gib, float64(available)/gib, max(0, available-fixed)/connectionBytes)
+		connections, float64(need)/gib, float64(available)/gib, max(0, available-fixed)/each)
 }
 
 // evenShare returns the average number of connections per node at which no node is likely to exceed room.

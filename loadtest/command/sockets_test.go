@@ -26,6 +26,11 @@ func TestLoadSockets_RefusesMachineWithTooLittleMemory(t *testing.T) {
 	c.Gateways = 58
 	c.Processes = 53
 	must(t, c.checkMemory(1_000_000, 23<<30))
+	secure := c
+	secure.TLS = true
+	if err := secure.checkMemory(1_000_000, 23<<30); exit.Of(err) != exit.Machine {
+		t.Errorf("with TLS, the error is %v", err)
+	}
 	err := c.checkMemory(1_000_000, 8<<30)
 	if exit.Of(err) != exit.Machine || !strings.Contains(err.Error(), "use --connections 273408 or fewer") {
 		t.Errorf("with 8 GiB, the error is %v", err)
